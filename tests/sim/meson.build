@@ -419,7 +419,7 @@ endif
 foreach name : ['partition', 'paused-leader', 'killed-leader', 'restarted-all', 'stuck-leader', 'held-up', 'lost-disk', 'cut-install', 'transfer-lagging', 'lease',
   'lease-transfer', 'kept-lease', 'kept-lease-paused',
   'grow-from-one', 'shrink-to-one', 'late-snapshot', 'spare-segments', 'quiet', 'upgrade', 'foreign-group', 'busy-hosts',
-  'restored-voter', 'watermark', 'spoiled-replica', 'rebuilt-founder', 'rebuilt-pair',
+  'clean-stop', 'restored-voter', 'watermark', 'spoiled-replica', 'rebuilt-founder', 'rebuilt-pair',
   'forged-leader', 'unknown-voter', 'long-log', 'full-majority', 'sleeping-group', 'spreading-watch',
   'circling-leader', 'early-coordinator', 'demoted-holder', 'deposed-leader', 'demoted-decider',
   'slow-install', 'endless-install', 'repeated-install', 'fallen-back', 'margin-links', 'margin-groups',

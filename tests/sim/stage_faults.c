@@ -122,6 +122,18 @@ static bool do_kill(struct sim_stage *stage, char **words)
 	return true;
 }
 
+/* stop MEMBER: cleanly, and waits for its end */
+static bool do_stop(struct sim_stage *stage, char **words)
+{
+	struct sim_member *member = member_of(stage, words[1]);
+
+	sim_member_stop(member);
+	while (member->state == SIM_MEMBER_STOPPING && !stage->world.failed) {
+		run(stage, SIM_MS);
+	}
+	return true;
+}
+
 /* power MEMBER: its host is off, with what it had on the wire */
 static bool do_power(struct sim_stage *stage, char **words)
 {
@@ -187,4 +199,5 @@ const struct sim_stage_verb sim_stage_faults[] = {{"cut", 3, do_cut}, {"mend", 1
 	{"reset", 3, do_reset}, {"pause", 3, do_pause}, {"clock", 3, do_clock},
 	{"shake", 3, do_shake}, {"stall", 3, do_stall}, {"late", 3, do_stall}, {"kill", 2, do_kill},
 	{"power", 2, do_power}, {"start", 2, do_start}, {"restart", 3, do_restart},
-	{"upgrade", 2, do_upgrade}, {"downgrade", 2, do_downgrade}, {"lose", 2, do_lose}, {0}};
+	{"upgrade", 2, do_upgrade}, {"downgrade", 2, do_downgrade}, {"lose", 2, do_lose},
+	{"stop", 2, do_stop}, {0}};

@@ -2,9 +2,11 @@
 /* Creates and closes a group: libraft behind the guard, over log, peers and machine. */
 #include "cluster/group/impl.h"
 
+#include "cluster/group/version.h"
 #include "cluster/raft/libraft.h"
 #include "cluster/raft/text.h"
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/mem.h"
 #include "store/machine/shard/catalog.h"
 
@@ -349,12 +351,31 @@ static void on_raft_closed(void *data)
 	group->on_closed(group->closed_data);
 }
 
+/* Lets the next start apply all that this run has applied, so that local reads do not go back. */
+static void note_commit(struct blx__group *group)
+{
+	uint64_t index = 0;
+
+	if (group->info.raft_started && !group->info.failed &&
+		!blx__group_system(group)->info.failed &&
+		blx__group_version(group) >= BLX__FORMAT_COMMIT) {
+		uint64_t stored = blx__raft_stored(group->info.raft);
+
+		index = blx__raft_committed(group->info.raft);
+		index = index > group->replayed ? index : group->replayed;
+		index = index < stored ? index : stored;
+	}
+	blx__wal_note_commit(group->info.wal, group->info.number, index,
+		index != 0 ? blx__guard_term_of(group->guard, index) : 0);
+}
+
 void blx__group_close(struct blx__group *group, void (*cb)(void *data), void *data)
 {
 	PRE(group->raft_inited && group->info.closing);
 
 	group->on_closed = cb;
 	group->closed_data = data;
+	note_commit(group);
 	blx__raft_close(group->info.raft, on_raft_closed, group);
 }
 

@@ -77,6 +77,16 @@ void blx__wal_loaded_drop_before(struct blx__wal_loaded *loaded, uint64_t index)
 	loaded->first = index;
 }
 
+void blx__wal_loaded_commit(struct blx__wal_loaded *loaded, uint64_t index, uint64_t term)
+{
+	if (index >= loaded->first && index - loaded->first < loaded->count) {
+		struct blx__wal_entry *entry =
+			&loaded->entries[loaded->gone + (index - loaded->first)];
+
+		entry->commit = entry->term == term ? index : entry->commit;
+	}
+}
+
 void blx__wal_loaded_finish(struct blx__wal_loaded *loaded)
 {
 	data_free(loaded->entries, loaded->gone, loaded->gone + loaded->count);

@@ -20,6 +20,8 @@ void blx__wal_loaded_restart(struct blx__wal_loaded *loaded, uint64_t index);
 int blx__wal_loaded_append(struct blx__wal_loaded *loaded, const struct blx__wal_entry *entry);
 void blx__wal_loaded_truncate(struct blx__wal_loaded *loaded, uint64_t index);
 void blx__wal_loaded_drop_before(struct blx__wal_loaded *loaded, uint64_t index);
+/* Notes that the entry is committed, if it is loaded and has that term. */
+void blx__wal_loaded_commit(struct blx__wal_loaded *loaded, uint64_t index, uint64_t term);
 void blx__wal_loaded_finish(struct blx__wal_loaded *loaded);
 
 /* Moves entries and data to *ret_state. Nothing is loaded after that. BLX_ENOMEM changes

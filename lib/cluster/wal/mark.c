@@ -20,10 +20,44 @@ enum slot_at {
 	AT_GENERATION = 40,
 	AT_LSN = 48,
 	AT_CRC = 56,
-	SLOT_LEN = 60
+	AT_COMMITS = 64,
+	COMMIT_LEN = 16, /* u64 index, term */
+	AT_COMMITS_CRC = AT_COMMITS + BLX__GROUPS_MAX * COMMIT_LEN
 };
 
+_Static_assert(AT_COMMITS_CRC + 4 <= BLX__WAL_BLOCK, "a slot is one block");
+
 static const char magic[8] = "BLXMARK\n";
+
+/* It continues the slot's checksum, so a torn block cannot join indices to another record. */
+static uint32_t commits_crc(const uint8_t *block)
+{
+	return blx__crc32c(
+		blx__load_u32(block + AT_CRC), block + AT_COMMITS, AT_COMMITS_CRC - AT_COMMITS);
+}
+
+static void commits_encode(const struct blx__wal_mark *mark, uint8_t *block)
+{
+	for (size_t i = 0; i < BLX__GROUPS_MAX; i++) {
+		uint8_t *at = block + AT_COMMITS + i * COMMIT_LEN;
+
+		blx__store_u64(at, mark->commits[i].index);
+		blx__store_u64(at + 8, mark->commits[i].term);
+	}
+	blx__store_u32(block + AT_COMMITS_CRC, commits_crc(block));
+}
+
+static void commits_decode(struct blx__wal_mark *mark, const uint8_t *block)
+{
+	bool is_valid = blx__load_u32(block + AT_COMMITS_CRC) == commits_crc(block);
+
+	for (size_t i = 0; i < BLX__GROUPS_MAX; i++) {
+		const uint8_t *at = block + AT_COMMITS + i * COMMIT_LEN;
+
+		mark->commits[i].index = is_valid ? blx__load_u64(at) : 0;
+		mark->commits[i].term = is_valid ? blx__load_u64(at + 8) : 0;
+	}
+}
 
 static void slot_put(const struct blx__wal_mark *mark, uint8_t *block)
 {
@@ -35,6 +69,7 @@ static void slot_put(const struct blx__wal_mark *mark, uint8_t *block)
 	blx__store_u64(block + AT_GENERATION, mark->generation);
 	blx__store_u64(block + AT_LSN, mark->lsn);
 	blx__store_u32(block + AT_CRC, blx__crc32c(0, block, AT_CRC));
+	commits_encode(mark, block);
 }
 
 static bool slot_valid(const uint8_t *block)
@@ -62,6 +97,7 @@ static int slot_take(
 	if (blx__load_u64(block + AT_GENERATION) > mark->generation) {
 		mark->generation = blx__load_u64(block + AT_GENERATION);
 		mark->lsn = blx__load_u64(block + AT_LSN);
+		commits_decode(mark, block);
 	}
 	return 0;
 }

@@ -400,6 +400,19 @@ static int take_sizes(struct blx__wal *wal, const struct blx__wal_recovery *reco
 	return rv;
 }
 
+/* The commit indices of the mark hold only for the log as it was closed. Any later record may be
+ * of a tool that has replaced a replica. */
+static void take_commits(struct blx__wal *wal)
+{
+	for (unsigned i = 0; i < wal->writer.groups_max && i < BLX__GROUPS_MAX; i++) {
+		if (wal->mark.lsn == wal->confirmed_lsn) {
+			blx__wal_loaded_commit(&wal->loaded[i], wal->mark.commits[i].index,
+				wal->mark.commits[i].term);
+		}
+	}
+	memset(wal->mark.commits, 0, sizeof wal->mark.commits);
+}
+
 static int recover(struct blx__wal *wal, const struct names *names, blx_error *error)
 {
 	struct blx__wal_recovery recovery = {.writer = &wal->writer,
@@ -427,6 +440,7 @@ static int recover(struct blx__wal *wal, const struct names *names, blx_error *e
 	}
 	wal->confirmed_lsn = wal->writer.lsn - 1;
 	wal->mark_lsn = wal->mark.lsn;
+	take_commits(wal);
 	wal->current = wal->writer.current.seq;
 	wal->needed = blx__wal_writer_needed(&wal->writer);
 	wal->oldest = names->seqs[0];

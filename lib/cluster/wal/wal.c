@@ -421,11 +421,21 @@ static void batch_start(struct blx__wal *wal)
 
 /* ---- life ---------------------------------------------------------------- */
 
+void blx__wal_note_commit(struct blx__wal *wal, unsigned group, uint64_t index, uint64_t term)
+{
+	PRE(group < BLX__GROUPS_MAX);
+	PRE(!wal->closing);
+
+	wal->commits[group] = (struct blx__wal_commit){.index = index, .term = term};
+	wal->has_commits = wal->has_commits || index != 0;
+}
+
 static void close_run(struct blx__work *work)
 {
 	struct blx__wal *wal = work->data;
 
-	if (!wal->dead && wal->mark.lsn != wal->confirmed_lsn) {
+	if (!wal->dead && (wal->mark.lsn != wal->confirmed_lsn || wal->has_commits)) {
+		memcpy(wal->mark.commits, wal->commits, sizeof wal->commits);
 		/* If this fails, the mark lags; that is allowed. */
 		(void)blx__wal_mark_write(&wal->mark, wal->confirmed_lsn, NULL);
 	}

@@ -81,6 +81,10 @@ int blx__wal_open(const struct blx__wal_opts *opts, struct blx__wal **ret_wal, b
  * this call, and so do all later ones. on_fatal is not called for that. */
 void blx__wal_drain(struct blx__wal *wal);
 
+/* Notes a durable entry of the group as committed; index 0: none. blx__wal_close() stores that, and
+ * recovery reports it in the entry's field commit, unless the log has been written since. */
+void blx__wal_note_commit(struct blx__wal *wal, unsigned group, uint64_t index, uint64_t term);
+
 /* Drains what is pending, frees the log, then calls cb. */
 void blx__wal_close(struct blx__wal *wal, void (*cb)(void *data), void *data);
 

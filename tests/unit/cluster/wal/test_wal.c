@@ -108,6 +108,44 @@ Test(wal, the_data_of_a_loaded_entry_can_be_taken_over, .init = begin, .fini = e
 	world_close(world);
 }
 
+/* Closes and opens the log, and returns the commit index that the group's entries have. */
+static uint64_t commit_after_reopening(unsigned group)
+{
+	blx_error error = BLX_ERROR_INIT;
+	struct blx__wal_state state;
+	uint64_t commit = 0;
+
+	world_close(world);
+	cr_assert_eq(world_open(world, false, &error), 0, "%s", error.message);
+	cr_assert_eq(blx__wal_state_take(world->wal, group, &state), 0);
+	for (size_t i = 0; i < state.count; i++) {
+		commit = state.entries[i].commit > commit ? state.entries[i].commit : commit;
+	}
+	blx__wal_state_finish(&state);
+	return commit;
+}
+
+Test(wal, a_noted_commit_holds_for_its_entry_until_the_log_is_written, .init = begin, .fini = end)
+{
+	struct blx__wal_entry entries[] = {
+		{.index = 1, .term = 4, .type = 1, .data = "x", .len = 1},
+		{.index = 2, .term = 4, .type = 1, .data = "y", .len = 1}};
+	blx_error error = BLX_ERROR_INIT;
+
+	cr_assert_eq(blx__wal_append_sync(world->wal, 1, entries, 2, &error), 0);
+	blx__wal_note_commit(world->wal, 1, 2, 3);
+	cr_assert_eq(commit_after_reopening(1), 0, "another term");
+	blx__wal_note_commit(world->wal, 1, 3, 4);
+	cr_assert_eq(commit_after_reopening(1), 0, "no such entry");
+	blx__wal_note_commit(world->wal, 1, 2, 4);
+	cr_assert_eq(commit_after_reopening(1), 2);
+	cr_assert_eq(commit_after_reopening(1), 2);
+
+	cr_assert_eq(blx__wal_write_hard_state_sync(world->wal, 1, 5, 0, &error), 0);
+	cr_assert_eq(commit_after_reopening(1), 0);
+	world_close(world);
+}
+
 Test(wal, entries_larger_than_a_segment_get_one_of_their_own, .init = begin, .fini = end)
 {
 	struct blx__wal_entry entry = {.index = 1, .term = 1, .type = 1, .len = 3 << 20};
