@@ -61,10 +61,10 @@ BLX_API int blx_node_schedule_backups(
  * *ret_plan describes, for people, what was done. If confirmed is 0, nothing is done, and it
  * describes what would be. Free it with blx_free().
  *
- * BLX_EPERM: another user owns data_dir. BLX_EINUSE: the member runs. BLX_ENOENT: it has no replica
- * of the group. BLX_ECONFLICT: the group may still have a majority, or only blx_cluster_recover()
- * is safe: the group has services, the replica may have missed a move of slots, or the cluster is
- * not the primary.
+ * BLX_EPERM: it is another user's member. BLX_EINUSE: the member runs. BLX_ENOENT: it has no
+ * replica of the group. BLX_ECONFLICT: the group may still have a majority, or only
+ * blx_cluster_recover() is safe: the group has services, the replica may have missed a move of
+ * slots, or the cluster is not the primary.
  */
 BLX_API int blx_shard_recover(
 	const char *data_dir, uint32_t group, int confirmed, char **ret_plan, blx_error *error);

@@ -67,7 +67,7 @@ BLX_API int blx_node_key(const char *data_dir, char ret_pin[BLX_PIN_SIZE], blx_e
  * Gives a stopped member the new addresses of all members, for example after their hosts have moved
  * to another network. Call it with the same list on each host, then start the members. They stay
  * the same cluster, and its leader stores the addresses. The list has members_count entries, whose
- * pins are ignored. BLX_EINUSE: the member runs. BLX_EPERM: the directory belongs to another user.
+ * pins are ignored. BLX_EINUSE: the member runs. BLX_EPERM: the member belongs to another user.
  */
 BLX_API int blx_cluster_set_addresses(
 	const char *data_dir, const blx_member *members, size_t members_count, blx_error *error);
@@ -570,7 +570,7 @@ enum blx_rebuild_flags {
  * from the others. At its next start, the member fetches the data from them. It keeps its name, its
  * keys and its role. A group that has no other voter stays as it is. flags: enum blx_rebuild_flags.
  *
- * BLX_EINUSE: it runs. BLX_ENOENT: no member. BLX_EPERM: another user's directory. BLX_EVERSION: a
+ * BLX_EINUSE: it runs. BLX_ENOENT: no member. BLX_EPERM: another user's member. BLX_EVERSION: a
  * cluster version below 4. BLX_ECONFLICT: no replica has diverged, there is no other voter, or the
  * only other one may lack the last change of members.
  */

@@ -66,9 +66,9 @@ ask b kv put /last 1
 
 echo "== a rebuilt member gets the whole log, and so does a new one"
 if [ "$(id -u)" -eq 0 ]; then
-	chown 1 "$dir/a"
+	chown -R 1 "$dir/a"
 	expect 7 "run this as that user" rebuild a --force
-	chown 0 "$dir/a"
+	chown -R 0 "$dir/a"
 fi
 expect 0 emptied rebuild a --force
 up a

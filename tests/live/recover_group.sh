@@ -48,9 +48,9 @@ crash "$last"
 expect 1 "would make" recover 1 "$last"
 until_true 30 on "$outsider" kv get --consistent /plain
 expect 0 revision on "$outsider" --timeout 30s kv put /plain 3
-if chown 1 "$dir/$last" 2>/dev/null; then
+if chown -R 1 "$dir/$last" 2>/dev/null; then
 	expect 7 "run this as that user" recover 1 "$last" --i-understand
-	chown "$(id -u)" "$dir/$last"
+	chown -R "$(id -u)" "$dir/$last"
 fi
 expect 0 "made: $last the only voter" recover 1 "$last" --i-understand
 expect 5 "its only voter already" recover 1 "$last" --i-understand

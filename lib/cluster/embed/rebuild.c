@@ -2,7 +2,6 @@
 /* Rebuilds the replicas of a stopped member. */
 #include <blixard/node.h>
 
-#include "cluster/embed/owner.h"
 #include "cluster/offline/rebuild.h"
 #include "core/base/error.h"
 #include "core/base/opts.h"
@@ -21,7 +20,6 @@ int blx_node_rebuild(const char *data_dir, uint32_t flags, blx_error *error)
 	}
 	rv = blx__flags_check(
 		flags, BLX_REBUILD_FORCE, "blx_node_rebuild", BLX_OUTCOME_NONE, error);
-	rv = rv != 0 ? rv : blx__owner_check("rebuild a member", data_dir, error);
 	rv = rv != 0 ? rv : blx__uv_env_create(&env, error);
 	if (rv != 0) {
 		return rv;

@@ -2,7 +2,6 @@
 /* Gives a stopped member the new addresses of its cluster. */
 #include <blixard/node.h>
 
-#include "cluster/embed/owner.h"
 #include "cluster/net/addresses.h"
 #include "cluster/net/identity.h"
 #include "core/base/error.h"
@@ -50,7 +49,6 @@ int blx_cluster_set_addresses(
 		rv = blx__addresses_add(list, members[i].name, members[i].address, error);
 	}
 	rv = rv != 0 ? rv : blx__identity_read(&blx__files_posix, data_dir, &identity, error);
-	rv = rv != 0 ? rv : blx__owner_check("set addresses", data_dir, error);
 	rv = rv != 0 ? rv : blx__identity_lock(&blx__files_posix, data_dir, &lock, error);
 	if (rv != 0) {
 		return rv;

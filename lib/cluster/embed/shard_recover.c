@@ -2,7 +2,6 @@
 /* The recovery of one group, in the data directory of a stopped member. */
 #include <blixard/backup.h>
 
-#include "cluster/embed/owner.h"
 #include "cluster/offline/group_recovery.h"
 #include "core/base/groups.h"
 #include "core/base/opts.h"
@@ -29,8 +28,7 @@ int blx_shard_recover(
 			"cluster",
 			(unsigned)group, BLX__GROUPS_MAX - 1);
 	}
-	rv = opts.is_confirmed ? blx__owner_check("recover a group", data_dir, error) : 0;
-	rv = rv != 0 ? rv : blx__uv_env_create(&opts.env, error);
+	rv = blx__uv_env_create(&opts.env, error);
 	if (rv != 0) {
 		return rv;
 	}

@@ -6,6 +6,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/mem.h"
 #include "core/base/remedy.h"
+#include "core/os/dir_owner.h"
 #include "core/os/private_file.h"
 #include "core/os/small_file.h"
 #include "store/kv/json.h"
@@ -226,7 +227,12 @@ int blx__identity_lock(const struct blx__files *files, const char *dir, struct b
 	if (path == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "lock %s: out of memory", dir);
 	}
-	rv = files->ops->open(files, path, BLX__OPEN_WRITE | BLX__OPEN_CREATE, &file, error);
+	/* A simulated file system has no other users. */
+	rv = files->ops->identify != NULL ? blx__dir_owner_check(dir, error) : 0;
+	if (rv == 0) {
+		rv = files->ops->open(
+			files, path, BLX__OPEN_WRITE | BLX__OPEN_CREATE, &file, error);
+	}
 	if (rv != 0) {
 		return rv;
 	}

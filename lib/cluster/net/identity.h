@@ -36,7 +36,8 @@ int blx__identity_write(const struct blx__files *files, const char *dir,
 int blx__identity_replace(const struct blx__files *files, const char *dir,
 	const struct blx__identity *identity, blx_error *error);
 
-/* Locks the directory for this process. The lock is held until *ret_lock is closed. */
+/* Locks the directory for this process, before it writes there. The lock is held until *ret_lock is
+ * closed. BLX_EINUSE. BLX_EPERM: the member is another user's. */
 int blx__identity_lock(const struct blx__files *files, const char *dir, struct blx__file **ret_lock,
 	blx_error *error);
 

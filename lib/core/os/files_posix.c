@@ -10,6 +10,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -39,10 +40,38 @@ static int fd_of(const struct blx__file *file)
 	return ((const struct posix_file *)file)->fd;
 }
 
+/* Finds the owner if the path is, or lies below, another user's file in a directory of this user.
+ */
+static bool find_other_owner(const char *path, uid_t *ret_uid)
+{
+	char part[PATH_MAX];
+	struct stat info;
+	struct stat parent;
+	char *slash;
+
+	(void)snprintf(part, sizeof part, "%s", path);
+	while ((slash = strrchr(part, '/')) != NULL && lstat(part, &info) != 0) {
+		*slash = '\0';
+	}
+	if (slash == NULL || info.st_uid == geteuid()) {
+		return false;
+	}
+	*slash = '\0';
+	*ret_uid = info.st_uid;
+	return stat(part, &parent) == 0 && parent.st_uid == geteuid();
+}
+
 static int fail(blx_error *error, const char *what, const char *path, int errnum)
 {
 	int code = errnum == EMFILE || errnum == ENFILE ? BLX_EBUSY : blx__code_of_errno(errnum);
+	uid_t uid;
 
+	if (errnum == EACCES && find_other_owner(path, &uid)) {
+		return blx__error_set(error, code,
+			"%s %s: %s; it belongs to uid %u: give all such files back to uid %u with "
+			"\"chown -R\"",
+			what, path, strerror(errnum), (unsigned)uid, (unsigned)geteuid());
+	}
 	return blx__error_set(error, code, "%s %s: %s", what, path, strerror(errnum));
 }
 

@@ -16,6 +16,7 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -800,4 +801,64 @@ Test(life, a_member_that_fails_after_it_has_opened_its_log_closes_it, .init = be
 	cr_assert_neq(blx_node_create(&opts, &node, &one.error), 0);
 	cr_assert_not_null(strstr(one.error.message, "snapshots"), "%s", one.error.message);
 	cr_assert_eq(count_descriptors(), before);
+}
+
+/* ---- the user of a data directory ---------------------------------------------- */
+
+#define OTHER_UID 4242
+
+static void give(uid_t uid, const char *name)
+{
+	char command[256];
+
+	(void)snprintf(command, sizeof command, "chown -R %u '%s/%s'", (unsigned)uid, one.data_dir,
+		name);
+	cr_assert_eq(system(command), 0);
+}
+
+static int try_to_create(void)
+{
+	blx_node_opts opts = BLX_NODE_OPTS_INIT;
+	blx_node *node = NULL;
+	int rv;
+
+	opts.data_dir = one.data_dir;
+	rv = blx_node_create(&opts, &node, &one.error);
+	blx_node_free(node);
+	return rv;
+}
+
+/* Without root, no file can be given away. */
+Test(life, root_does_not_begin_to_write_to_the_member_of_another_user, .init = begin, .fini = end)
+{
+	one_stop(&one);
+	if (geteuid() != 0) {
+		return;
+	}
+	cr_assert_eq(chown(one.data_dir, OTHER_UID, (gid_t)-1), 0);
+	cr_assert_eq(try_to_create(), 0, "the files are root's: %s", one.error.message);
+
+	give(OTHER_UID, ".");
+	one_says(&one, try_to_create(), BLX_EPERM, "run this as that user");
+	one_says(&one, blx_node_rebuild(one.data_dir, BLX_REBUILD_FORCE, &one.error), BLX_EPERM,
+		"run this as that user");
+
+	give(0, "wal/wal.mark");
+	cr_assert_eq(try_to_create(), 0, "root has run it before: %s", one.error.message);
+}
+
+Test(life, a_member_that_cannot_read_a_file_of_root_names_the_remedy, .init = begin, .fini = end)
+{
+	int rv;
+
+	one_stop(&one);
+	if (geteuid() != 0) {
+		return;
+	}
+	give(OTHER_UID, "..");
+	give(0, "wal");
+	cr_assert_eq(seteuid(OTHER_UID), 0);
+	rv = try_to_create();
+	cr_assert_eq(seteuid(0), 0);
+	one_says(&one, rv, BLX_EPERM, "back to uid 4242 with \"chown -R\"");
 }
