@@ -55,8 +55,9 @@ BLX_API void blx_import_free(blx_import *values); /* Frees the import. NULL is a
 BLX_API int blx_import_skip(blx_import *values, const char **ret_cause, int *ret_code);
 
 /* Writes the next batch, of about 1 MiB, over any existing values; an export of etcd or Consul
- * without any value only creates paths. Call it until all entries are written. After a failure, the
- * next call repeats the batch. BLX_EINVAL, BLX_ETOOBIG: a key needs blx_import_skip() first. */
+ * without any value only creates paths. An overwritten value loses its lease, time to live and
+ * conditions, except below "/:". Call it until all entries are written. After a failure, the next
+ * call repeats the batch. BLX_EINVAL, BLX_ETOOBIG: a key needs blx_import_skip() first. */
 BLX_API int blx_import_write(
 	blx_client *client, blx_import *values, uint32_t timeout_ms, blx_error *error);
 

@@ -62,7 +62,7 @@ else
   ops_sources += files('apply/yaml_none.c')
 endif
 ops_sources += files('base/json_text.c',
-  'runner/runner.c', 'runner/runner_create.c', 'transfer/export.c', 'transfer/import.c',
+  'runner/runner.c', 'runner/runner_create.c', 'transfer/export.c', 'transfer/import.c', 'transfer/put.c',
   'transfer/import_file.c', 'transfer/replay.c', 'txn/txn_build.c', 'txn/txn_file.c')
 ops_sources += files('runner/gc_root.c')
 ops_sources += files('vm/addresses.c', 'vm/call.c', 'vm/describe.c', 'vm/disks.c', 'vm/import.c', 'vm/origin.c',

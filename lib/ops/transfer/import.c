@@ -5,6 +5,7 @@
 #include "core/base/opts.h"
 #include "ops/base/json_text.h"
 #include "ops/transfer/import_file.h"
+#include "ops/transfer/put.h"
 
 #include <blixard/txn.h>
 #include <stdio.h>
@@ -92,17 +93,15 @@ static size_t batch_end(const struct import_file *file, size_t first)
 static int put_all(blx_client *client, const struct import_entry *entries, size_t count,
 	const blx_write_opts *opts, blx_error *error)
 {
-	blx_batch *batch = NULL;
-	int rv;
+	blx_txn *txn = NULL;
+	int rv = blx_txn_create(&txn);
 
-	if (blx_batch_create(&batch) != 0) {
-		return blx__error_set(error, BLX_ENOMEM, "import: out of memory");
+	for (size_t i = 0; rv == 0 && i < count; i++) {
+		rv = blx__transfer_put(txn, entries[i].path, entries[i].value, entries[i].len);
 	}
-	for (size_t i = 0; i < count; i++) { /* the commit reports errors */
-		(void)blx_batch_put(batch, entries[i].path, entries[i].value, entries[i].len);
-	}
-	rv = blx_batch_commit(client, batch, opts, NULL, error);
-	blx_batch_free(batch);
+	rv = rv == 0 ? blx_txn_commit(client, txn, opts, NULL, error)
+		     : blx__error_set(error, BLX_ENOMEM, "import: out of memory");
+	blx_txn_free(txn);
 	return rv;
 }
 

@@ -6,6 +6,7 @@
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
 #include "ops/base/timeout.h"
+#include "ops/transfer/put.h"
 
 #include <blixard/blixard.h>
 #include <openssl/crypto.h>
@@ -54,8 +55,8 @@ static bool write_init(struct write *write, const json_t *entry)
 }
 
 /* The write applies only to what the primary had when the list was made. A transaction keeps its
- * first error for the commit. */
-static void build_txn(blx_txn *txn, const struct write *write, const json_t *entry, bool is_forced)
+ * first error for the commit. BLX_ENOMEM. */
+static int build_txn(blx_txn *txn, const struct write *write, const json_t *entry, bool is_forced)
 {
 	uint64_t revision = (uint64_t)json_integer_value(json_object_get(entry, "source_revision"));
 
@@ -63,8 +64,11 @@ static void build_txn(blx_txn *txn, const struct write *write, const json_t *ent
 		(void)(revision != 0 ? blx_txn_if_revision(txn, write->path, revision)
 				     : blx_txn_if_absent(txn, write->path));
 	}
-	(void)(write->value != NULL ? blx_txn_put(txn, write->path, write->value, write->len)
-				    : blx_txn_delete(txn, write->path));
+	if (write->value != NULL) {
+		return blx__transfer_put(txn, write->path, write->value, write->len);
+	}
+	(void)blx_txn_delete(txn, write->path);
+	return 0;
 }
 
 /* Returns whether the primary has what the write would leave. */
@@ -98,10 +102,10 @@ static int replay_write(blx_client *client, const struct write *write, const jso
 		return BLX_REPLAY_SKIPPED;
 	}
 	if (!has(entry, "superseded") || is_forced) {
-		if (blx_txn_create(&txn) != 0) {
+		if (blx_txn_create(&txn) != 0 || build_txn(txn, write, entry, is_forced) != 0) {
+			blx_txn_free(txn);
 			return blx__error_set(error, BLX_ENOMEM, "replay: out of memory");
 		}
-		build_txn(txn, write, entry, is_forced);
 		rv = blx_txn_commit(client, txn, &opts, NULL, error);
 		blx_txn_free(txn);
 	}

@@ -468,3 +468,53 @@ Test(calls, a_temporary_cluster_has_one_daemon_and_goes_with_it)
 	opts.temporary_dir = "relative";
 	cr_assert_eq(blx_daemon_create(&opts, &second, NULL), BLX_EINVAL);
 }
+
+/* ---- import and replay ---- */
+
+static uint64_t put_leased(const char *path)
+{
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+
+	cr_assert_eq(
+		blx_lease_grant(one.client, ONE_LONG_MS, "", ONE_LONG_MS, &opts.lease_id, &error),
+		0);
+	cr_assert_eq(blx_put(one.client, path, "old", 3, &opts, NULL, &error), 0);
+	return opts.lease_id;
+}
+
+static void assert_outlives(const char *path, uint64_t lease)
+{
+	blx_value *value = NULL;
+
+	cr_assert_eq(blx_lease_revoke(one.client, lease, ONE_LONG_MS, &error), 0);
+	cr_assert_eq(blx_get_consistent(one.client, path, NULL, &value, NULL, &error), 0);
+	cr_assert_arr_eq(blx_value_data(value), "new", 3);
+	blx_value_free(value);
+}
+
+Test(calls, an_imported_value_outlives_the_lease_of_the_value_before)
+{
+	static const char text[] = "{\"path\":\"/web\",\"value\":\"new\"}";
+	uint64_t lease = put_leased("/web");
+	blx_import *values = NULL;
+
+	cr_assert_eq(blx_import_create(text, strlen(text), NULL, &values, &error), 0);
+	cr_assert_eq(blx_import_write(one.client, values, ONE_LONG_MS, &error), 0);
+	blx_import_free(values);
+	assert_outlives("/web", lease);
+}
+
+Test(calls, a_replayed_value_outlives_the_lease_of_the_value_before)
+{
+	static const char text[] = "{\"path\":\"/web\",\"value\":\"new\",\"source_revision\":0}";
+	uint64_t lease = put_leased("/web");
+	blx_replay *replay = NULL;
+	const char *path;
+	int result;
+
+	cr_assert_eq(blx_replay_create(text, strlen(text), 1, &replay, &error), 0);
+	cr_assert_eq(blx_replay_next(one.client, replay, ONE_LONG_MS, &path, &result, &error), 0);
+	cr_assert_eq(result, BLX_REPLAY_APPLIED);
+	blx_replay_free(replay);
+	assert_outlives("/web", lease);
+}
