@@ -2,10 +2,12 @@
 /* The entry point: prepares the process, and runs the command line. */
 #include "command.h"
 #include "node/launch.h"
+#include "out.h"
 
 #include <fcntl.h>
 #include <openssl/crypto.h>
 #include <signal.h>
+#include <string.h>
 #include <unistd.h>
 
 /* Replaces closed standard descriptors by /dev/null, opened in the wrong direction so that using
@@ -35,11 +37,23 @@ static void hide_secrets(void)
 #endif
 }
 
+/* Only the log tells that a lock or a lease could not be released. */
+static void print_lease_warning(int level, const char *component, const char *message, void *data)
+{
+	char line[1024];
+
+	if (strcmp(component, "lease") == 0) {
+		(void)snprintf(line, sizeof line, "blixard: warning: %s", message);
+		progress_interrupt(line);
+	}
+}
+
 int main(int argc, char **argv)
 {
 	launch_if_asked(argc, argv);
 	hold_standard_fds();
 	(void)signal(SIGPIPE, SIG_IGN); /* a closed pipe is a write error */
 	hide_secrets();
+	blx_log_set(BLX_LOG_WARN, print_lease_warning, NULL);
 	return command_run(argc, argv, NULL);
 }

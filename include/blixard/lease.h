@@ -139,7 +139,8 @@ BLX_API int blx_lease_fd(blx_lease *lease);
 
 /* Revokes the lease and frees the handle. NULL is allowed. On the loop thread the call only begins
  * the revocation, and may block for 0.5 s if a renewal is in flight. If the cluster is unreachable,
- * or the member stops first, the lease expires after its time to live. */
+ * or the member stops first, the lease expires after its time to live, and the library logs a
+ * warning with the lease's id (blx_log_set()). */
 BLX_API void blx_lease_free(blx_lease *lease);
 
 /* ---- locks and elections ---------------------------------------------------------------- */

@@ -64,4 +64,10 @@ run 0 lease revoke "$lease"
 run 4 kv get /a
 run 4 kv put /a 1 --lease "$lease"
 grep -q 'the lease has ended' "$dir/out" || fail "the reason is missing"
+
+# The member is gone when the command under a lock ends.
+run 3 lock nightly --ttl 1h -- sh -c "kill -9 $member; exit 3"
+wait "$member" 2>/dev/null
+member=
+grep -Eq 'blixard lease revoke [0-9a-f]{16}' "$dir/out" || fail "the lock stays held without a word"
 echo ok

@@ -12,6 +12,7 @@
 #include "core/base/buf.h"
 #include "core/base/codec.h"
 #include "core/base/error.h"
+#include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "core/base/time.h"
@@ -100,26 +101,34 @@ static int draw_id(uint64_t *ret_id, blx_error *error)
 	return 0;
 }
 
-static void on_revoked_quietly(int code, const blx_error *error, uint64_t id, void *data)
+/* The caller has no result for this, and others may wait for the lease's locks for a day. */
+static void on_given_up(int code, const blx_error *error, uint64_t id, void *data)
 {
-	(void)code;
-	(void)error;
-	(void)id;
 	(void)data;
+	if (code != 0 && code != BLX_ENOENT) {
+		blx__log(BLX__LOG_WARN, "lease",
+			"cannot revoke a lease, so its locks and values may stay until it expires; "
+			"run \"blixard lease revoke %016" PRIx64 "\" (%s)",
+			id, error->message);
+	}
 }
 
 /* Revokes a lease, even if the call that granted it was canceled. The loop thread cannot wait, and
  * only begins that. If this fails, the lease expires. */
-static void revoke_quietly(blx_client *client, uint64_t id, uint32_t timeout_ms)
+static void give_up(blx_client *client, uint64_t id, uint32_t timeout_ms)
 {
+	blx_error error = BLX_ERROR_INIT;
+	int rv;
+
 	if (client->ops->on_loop(client)) {
-		(void)blx_lease_revoke_async(
-			client, id, timeout_ms, on_revoked_quietly, NULL, NULL, NULL);
-		return;
+		rv = blx_lease_revoke_async(
+			client, id, timeout_ms, on_given_up, NULL, NULL, &error);
+	} else {
+		blx__cancel_hold();
+		rv = blx_lease_revoke(client, id, timeout_ms, &error);
+		blx__cancel_release();
 	}
-	blx__cancel_hold();
-	(void)blx_lease_revoke(client, id, timeout_ms, NULL);
-	blx__cancel_release();
+	on_given_up(rv, &error, id, NULL);
 }
 
 static int put_new(blx_client *client, const char *record, uint32_t timeout_ms, uint64_t *ret_id,
@@ -141,7 +150,7 @@ static int put_new(blx_client *client, const char *record, uint32_t timeout_ms, 
 		rv = blx_put_if_absent(client, path, record, strlen(record), &opts, NULL, &why);
 	} while (rv == BLX_EEXIST);
 	if (rv == BLX_ECANCELED && why.outcome == BLX_OUTCOME_UNKNOWN) {
-		revoke_quietly(client, id, CANCELED_REVOKE_MS);
+		give_up(client, id, CANCELED_REVOKE_MS);
 	}
 	if (rv != 0) {
 		blx__error_copy(error, &why);
@@ -536,7 +545,7 @@ int blx__lease_hold(blx_client *client, const blx_lease_opts *opts, uint32_t tim
 	lease->until_ns = began_ns + lease->ttl_ms * BLX__NS_PER_MS;
 	lease->moves = atomic_load(&client->moves);
 	if (rv == 0 && blx__thread_start(&lease->thread, "blixard-lease", lease_run, lease) != 0) {
-		revoke_quietly(client, lease->id, timeout_ms);
+		give_up(client, lease->id, timeout_ms);
 		rv = blx__error_set_write(error, BLX_ENOMEM, BLX_OUTCOME_NOT_APPLIED,
 			"lease: no thread could be started to renew it");
 	}
@@ -671,7 +680,7 @@ void blx_lease_free(blx_lease *lease)
 	blx__lease_stop(lease);
 	left = lease->is_abandoned ? renewed_for_ms(lease) : left_ms(lease);
 	if (left > 0) { /* otherwise the lease has already expired */
-		revoke_quietly(lease->client, lease->id,
+		give_up(lease->client, lease->id,
 			left < BLX_TIMEOUT_DEFAULT_MS ? left : BLX_TIMEOUT_DEFAULT_MS);
 	}
 	lease_free(lease);

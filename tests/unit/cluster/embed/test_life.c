@@ -205,6 +205,37 @@ Test(life, a_lease_is_freed_in_the_hosts_loop_during_its_renewal, .init = begin_
 	cr_assert_lt(blx__monotonic_ms() - since, ONE_LONG_MS);
 }
 
+static char warning[1024];
+
+static void keep_warning(int level, const char *component, const char *message, void *data)
+{
+	if (strcmp(component, "lease") == 0) {
+		(void)snprintf(warning, sizeof warning, "%s", message);
+	}
+}
+
+Test(life, a_lease_that_cannot_be_revoked_is_named_in_the_log, .fini = end)
+{
+	blx_lease *lease = NULL;
+	char remedy[64];
+
+	blx_log_set(BLX_LOG_WARN, keep_warning, NULL);
+	begin();
+	cr_assert_eq(hold(one.client, &lease, &one.error), 0);
+	blx_lease_free(lease);
+	cr_assert_eq(hold(one.client, &lease, &one.error), 0);
+	cr_assert_eq(blx_lease_revoke(one.client, blx_lease_id(lease), ONE_LONG_MS, NULL), 0);
+	blx_lease_free(lease);
+	cr_assert_str_eq(warning, "");
+
+	cr_assert_eq(hold(one.client, &lease, &one.error), 0);
+	(void)snprintf(remedy, sizeof remedy, "blixard lease revoke %016llx",
+		(unsigned long long)blx_lease_id(lease));
+	cr_assert_eq(blx_node_stop(one.node, 0, &one.error), 0);
+	blx_lease_free(lease);
+	cr_assert_not_null(strstr(warning, remedy), "%s", warning);
+}
+
 Test(life, a_stopped_member_knows_no_leader, .init = begin, .fini = end)
 {
 	blx_node_state state = BLX_NODE_STATE_INIT;
@@ -811,8 +842,8 @@ static void give(uid_t uid, const char *name)
 {
 	char command[256];
 
-	(void)snprintf(command, sizeof command, "chown -R %u '%s/%s'", (unsigned)uid, one.data_dir,
-		name);
+	(void)snprintf(
+		command, sizeof command, "chown -R %u '%s/%s'", (unsigned)uid, one.data_dir, name);
 	cr_assert_eq(system(command), 0);
 }
 
