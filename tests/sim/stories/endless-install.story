@@ -48,7 +48,11 @@ no
 
 # Not if the file is damaged, because only a newer one helps. A log that is quiet for some seconds may
 # get a further snapshot, which must precede the damage.
+# The entry after the snapshot keeps a rejected heartbeat from standing in for the report of a failed fetch.
 > run 6000
+> put A 1 1
+ok
+> run 100
 > disk scratch A
 > start C
 > run 4000
