@@ -49,31 +49,6 @@ static int check_absent(
 	return refuse(opts, sign, error);
 }
 
-/* Only a first start may fail for its watermark: a member that exists is needed by its cluster. */
-static int check_writable(const blx_node_opts *opts, blx_error *error)
-{
-	BLX__CLEANUP_FREE char *probe = blx__strjoin(opts->watermark_path, ".", "new");
-	blx_error why = BLX_ERROR_INIT;
-	int rv;
-
-	if (probe == NULL) {
-		return out_of_memory(error);
-	}
-	rv = files->ops->make_dir(files, opts->data_dir, error); /* it may be the watermark's */
-	if (rv != 0) {
-		return rv;
-	}
-	rv = blx__small_file_make(files, probe, "", &why);
-	if (rv != 0 && rv != BLX_EEXIST) {
-		return blx__error_set(error, rv == BLX_ENOENT ? BLX_EINVAL : rv,
-			"bootstrap: cannot write the watermark; mount or create its directory, and "
-			"let this user write there: %s",
-			why.message);
-	}
-	(void)files->ops->remove(files, probe, NULL);
-	return 0;
-}
-
 void blx__earlier_leave_sign(const blx_node_opts *opts)
 {
 	const char *path = opts->watermark_path;
@@ -150,9 +125,7 @@ int blx__earlier_check(const blx_node_opts *opts, blx_error *error)
 	if (rv == 0 && opts->bundle == NULL) {
 		rv = check_passing(opts, note, error);
 	}
-	if (rv == 0 && has_watermark) {
-		rv = check_writable(opts, error);
-	} else if (rv == 0 && opts->bundle == NULL) {
+	if (rv == 0 && !has_watermark && opts->bundle == NULL) {
 		blx__log(BLX__LOG_WARN, "node",
 			"%s begins a new cluster without a watermark, and may begin another one if "
 			"it loses its directory: set watermark_path",

@@ -10,7 +10,7 @@
 #include <blixard/node.h>
 
 /* Call before a bootstrap or the use of a bundle. BLX_ECLUSTER: there is a sign. Also fails if the
- * directory cannot take a member, or if the new member could not write its watermark. */
+ * directory cannot take a member. */
 int blx__earlier_check(const blx_node_opts *opts, blx_error *error);
 
 /* Makes an empty watermark durably, unless there is one. Call it when the directory is complete,
