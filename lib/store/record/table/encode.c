@@ -204,7 +204,8 @@ static int add_defaults(const struct blx__record *record, const void *from, json
 
 		if (there == NULL) {
 			rv = json_object_set_new(root, field->name, blx__field_write(field, from));
-		} else if (field->type == BLX__FIELD_OBJECTS) {
+		} else if (field->type == BLX__FIELD_OBJECTS &&
+			   !blx__field_has_default(field, from)) { /* else it may be in "extra" */
 			rv = add_defaults_of_parts(field, from, there);
 		}
 	}
