@@ -94,13 +94,17 @@ static int add_service(struct search *search, const char *name, blx_error *error
 	int rv = blx_record_get(
 		search->ctx->client, BLX_RECORD_SERVICE, name, &search->read, &service, error);
 	const char *node = blx_record_text(service, "node");
+	const char *seen = blx_record_text(service, "seen_node");
+	char last[BLX_NAME_SIZE];
 
 	if (rv != 0) {
 		return rv;
 	}
 	search->is_vm = blx_record_integer(service, "vm") == 1;
 	add_source(search, name, node, false);
-	add_source(search, name, blx_record_text(service, "seen_node"), node[0] != '\0');
+	/* The machine of NAME@former may have joined again, with its journal. */
+	(void)snprintf(last, sizeof last, "%.*s", (int)strcspn(seen, "@"), seen);
+	add_source(search, name, last, node[0] != '\0');
 	add_source(search, name, blx_record_text(service, "moved_from"), true);
 	add_source(search, name, blx_record_text(service, "start_from"), true);
 	add_source(search, name, status_text(migration, "from"), true);

@@ -136,6 +136,9 @@ enum blx_record_kind {
 	 *	start_from       the node that had that workload before; empty: none
 	 *	left             list of nodes that a shared service left and that have not
 	 *	                 confirmed its stop
+	 *	node_members     list of JSON objects with "node" and "member": the id of the member
+	 *	                 that this record means by a node's name. When another member has
+	 *	                 taken that name, seen_node becomes "NAME@former"
 	 *	vm               boolean: the leader derives this service from the VM of the same
 	 *	                 name. Only the functions of vm.h start, stop and change it
 	 *	guest_address    the first address of that VM, if it has ports; empty: none

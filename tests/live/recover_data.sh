@@ -36,26 +36,28 @@ expect 0 "where their data is: kept replaced unused." "$BLIXARD" recover --from 
 	--data-dir "$dir/h1/state/data" --name n1 --member n1=10.79.0.1:7000 --i-understand
 host_in 1 systemctl start blixard
 host_ready 1
+expect 0 "blixard svc data kept --current NODE" b svc data kept
+
+echo "-- what would end with a former member is refused"
+node_is n3 .gone
+expect 5 "still belongs to a former member" b svc data replaced --accept n3
+expect 5 "still belongs to a former member" b svc data kept --current n3
+expect 4 "belongs to a former member" b node drain n3 --copy-data --wait
+
+echo "-- the hosts get their nodes at once, and a service that the backup lacks finds its files"
 for i in 2 3; do
 	host_in $i "$BLIXARD" cluster join --data-dir "$dir/h$i/state/data" --address "10.79.0.$i:7000" --timeout 30s \
 		--token "$(b token create --name "n$i" 2>/dev/null)"
 	host_in $i systemctl start blixard
 done
-expect 0 "blixard svc data kept --current NODE" b svc data kept
-
-echo "-- an acceptance or a drain that would end with a former member is refused"
-until_true 20 node_is n3 .gone
-expect 5 "still belongs to a former member" b svc data replaced --accept n3
-expect 4 "belongs to a former member" b node drain n3 --copy-data --wait
-
-echo "-- a service that the backup lacks finds its files on a host that waits for its node"
+for i in 1 2 3; do until_true 30 node_is "n$i" '.status == "Active" and .lease > 0'; done
 host_in 3 install -D /dev/null /run/later/table
 b svc define later --data /run/later -- /bin/sleep infinity
 b svc start later
 host_back 1
 host_back 2
 b kv rm /:config/recovered.fence
-until_true 120 svc_runs 1 later 'n.'
+until_true 30 svc_runs 1 later 'n.'
 svc_runs 1 later n3 || fail "it runs on an empty directory"
 for name in kept replaced; do until_true 30 says $name "blixard svc data $name --current NODE"; done
 

@@ -4,6 +4,7 @@
 #include "core/base/format.h"
 #include "lag.h"
 #include "store/machine/region/region.h"
+#include "store/record/service/on_node.h"
 #include "systemd/units/parts.h"
 
 #include <stdio.h>
@@ -708,13 +709,38 @@ void cluster_remove(const char *host)
 	known_host(host)->base.member = 0;
 }
 
-void cluster_rejoin(const char *name)
+/* As workload/member/overseer does. */
+static void claim_node(struct host *host)
+{
+	static struct blx__host record;
+	struct blx__image *image = blx__machine_pin(fleet.feed.machine);
+	char path[BLX_NAME_SIZE + 16];
+	bool may = false;
+	json_t *stored;
+
+	(void)snprintf(path, sizeof path, "/:nodes/%s", host->base.name);
+	stored = cluster_get(path);
+	record.member = json_integer_value(json_object_get(stored, "member"));
+	(void)blx__node_may_claim(
+		blx__image_tree(image), host->base.name, &record, host->base.member, &may);
+	if (may) {
+		(void)json_object_del(stored, "member");
+		(void)json_object_del(stored, "lease");
+		host->base.lacks_node = !put_node(host->base.name, host->base.member, stored);
+	}
+	json_decref(stored);
+	blx__image_unref(image);
+}
+
+void cluster_rejoin(const char *name, bool keeps_id)
 {
 	struct host *host = known_host(name);
 
 	cluster_restart(name);
-	host->base.member = HOSTS_MAX + (uint64_t)(host - world.hosts) + 1;
-	(void)put_node(name, host->base.member, NULL);
+	host->base.member =
+		keeps_id ? (uint64_t)(host - world.hosts) + 1 : HOSTS_MAX + ++world.rejoins;
+	host->base.lacks_node = true;
+	claim_node(host);
 }
 
 void cluster_elect(void)
@@ -808,6 +834,9 @@ void cluster_step(void)
 	fleet.now_ns += STEP_NS;
 	world.readings = 0;
 	for (i = 0; i < world.count; i++) {
+		if (world.hosts[i].base.lacks_node && world.hosts[i].base.member != 0) {
+			claim_node(&world.hosts[i]);
+		}
 		units_step(&world.hosts[i]);
 		fleet_host_step(&world.hosts[i].base);
 	}

@@ -62,8 +62,11 @@ void cluster_set_link(const char *host, bool has_link);
 void cluster_remove_program(const char *host, const char *program);
 /* The host's member is no longer in the cluster. */
 void cluster_remove(const char *host);
-/* The host becomes a new member, without a reboot. Its old record must be gone. */
-void cluster_rejoin(const char *host);
+/* The host becomes a new member, without a reboot. It writes its node's record when it may. Only
+ * after a restore can it have its first id again. */
+void cluster_rejoin(const char *host, bool keeps_id);
+/* Changes the records as a restore does, and removes all members. */
+void cluster_restore(void);
 /* Another member leads, which has heard nothing so far. */
 void cluster_elect(void);
 

@@ -81,6 +81,7 @@ struct world {
 	uint64_t demoted_ns;
 	struct host hosts[HOSTS_MAX];
 	unsigned count;
+	unsigned rejoins;
 	char twice[BLX_NAME_SIZE];
 	struct fake_data data;
 };

@@ -2,8 +2,10 @@
 /* The reads and writes of cluster.h. */
 #include "cluster_impl.h"
 
+#include "core/base/mem.h"
 #include "store/kv/path.h"
 #include "store/machine/command.h"
+#include "store/record/cluster/recover.h"
 
 #include <string.h>
 
@@ -49,6 +51,33 @@ int cluster_write(const char *path, const char *text)
 	code = feed_commit(&fleet.feed);
 	fleet.feed.is_of_client = false;
 	return code;
+}
+
+static int restore_item(const struct blx__item *item, void *data)
+{
+	char path[BLX__PATH_TEXT_SIZE];
+	char *text = NULL;
+	int rv = blx__record_recover(item, &text);
+
+	if (text != NULL) {
+		(void)blx__path_format(blx__item_key(item), item->key_len, path);
+		feed_line(&fleet.feed, BLX__TXN_PUT, path, text);
+	}
+	blx__free(text);
+	return rv;
+}
+
+void cluster_restore(void)
+{
+	struct blx__image *image = blx__machine_pin(fleet.feed.machine);
+
+	(void)blx__image_each_item(image, restore_item, NULL);
+	blx__image_unref(image);
+	(void)cluster_put("/:config/recovered.fence", "true");
+	for (unsigned i = 0; i < world.count; i++) {
+		cluster_remove(world.hosts[i].base.name);
+	}
+	cluster_elect();
 }
 
 /* The order of the ids would put m10 before m9. */

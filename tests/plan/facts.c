@@ -237,15 +237,30 @@ static bool vm_is_in_state(char **args)
 	return has_text(record_of("vms", args[0]), "state", args[1]);
 }
 
-static bool vm_has(char **args)
+static bool record_contains(const char *dir, char **args)
 {
-	json_t *vm = record_of("vms", args[0]);
-	char *text = json_dumps(vm, JSON_COMPACT);
+	json_t *record = record_of(dir, args[0]);
+	char *text = json_dumps(record, JSON_COMPACT);
 	bool has = contains(json_pack("{s:s?}", "text", text), "text", args + 1);
 
 	free(text);
-	json_decref(vm);
+	json_decref(record);
 	return has;
+}
+
+static bool vm_has(char **args)
+{
+	return record_contains("vms", args);
+}
+
+static bool service_has(char **args)
+{
+	return record_contains("services", args);
+}
+
+static bool node_has(char **args)
+{
+	return record_contains("nodes", args);
 }
 
 static bool has_booted(char **args)
@@ -471,6 +486,8 @@ const struct fact facts[] = {
 	{"* says ...", says},
 	{"the VM * is *", vm_is_in_state},
 	{"the VM * has ...", vm_has},
+	{"the record of * has ...", service_has},
+	{"the node record of * has ...", node_has},
 	{"the guest of * has booted * times", has_booted},
 	{"the migration is *", migration_is_in_state},
 	{"the migration of * succeeded", migration_succeeded},

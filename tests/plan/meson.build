@@ -40,6 +40,8 @@ foreach name : [
     'reboot', 'recovery', 'rejoined-host',
     'region-demoted', 'region-promoted', 'region-vms',
     'removed-host', 'restart-pending',
+    'namesake', 'namesake-data', 'namesake-failed', 'namesake-forged', 'namesake-upgraded', 'namesake-vm',
+    'restored-hosts',
     'copies', 'copies-drain', 'copies-each-node', 'copies-failing', 'copies-maintenance', 'copies-ports', 'copies-units',
     'inputs', 'rollout', 'rollout-bad-host', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
     'rollout-after', 'rollout-missing', 'rollout-put-back',
@@ -70,7 +72,7 @@ endforeach
 # The leader of a shard does not see the renewals of hosts.
 test('plan-vm-live-source-lost', plan_story, args: [files('vm-live-source-lost.story')], suite: 'unit')
 foreach name : ['adopted', 'fence', 'later', 'removed', 'restart', 'return', 'room', 'ports-lag',
-    'colocation-lag', 'stale-claim', 'stale-copies', 'stale-fence', 'stale-inputs', 'twins', 'twins-recovered']
+    'colocation-lag', 'namesake-lag', 'stale-claim', 'stale-copies', 'stale-fence', 'stale-inputs', 'twins', 'twins-recovered']
   test('plan-sharded-' + name, plan_story, args: [files('sharded-' + name + '.story')], suite: 'unit')
 endforeach
 

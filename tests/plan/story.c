@@ -313,7 +313,17 @@ static void boot(char **args)
 
 static void rejoin(char **args)
 {
-	cluster_rejoin(args[0]);
+	cluster_rejoin(args[0], false);
+}
+
+static void rejoin_with_id(char **args)
+{
+	cluster_rejoin(args[0], true);
+}
+
+static void restore(char **args)
+{
+	cluster_restore();
 }
 
 static void crash_on(char **args)
@@ -769,6 +779,8 @@ static const struct script_command phrases[] = {
 	{"when host * can write its hold", mend_hold},
 	{"when host * is removed from the cluster", remove_host},
 	{"when host * joins again", rejoin},
+	{"when host * joins again with its old id", rejoin_with_id},
+	{"when the cluster is restored", restore},
 	{"when host * shuts down", shut_down},
 	{"when host * boots", boot},
 	{"when another member leads", elect},

@@ -49,16 +49,16 @@ bool __wrap_blx__plan_stay(struct blx__scene *scene, const struct blx__scene_ser
 	return __real_blx__plan_stay(scene, service, moves);
 }
 
-void __real_blx__agent_wish_of(
-	const struct blx__service *service, const char *node, struct blx__agent_wish *ret_wish);
-void __wrap_blx__agent_wish_of(
-	const struct blx__service *service, const char *node, struct blx__agent_wish *ret_wish);
+void __real_blx__agent_wish_of(const struct blx__service *service, struct blx__host_id host,
+	struct blx__agent_wish *ret_wish);
+void __wrap_blx__agent_wish_of(const struct blx__service *service, struct blx__host_id host,
+	struct blx__agent_wish *ret_wish);
 
 /* The leader grants a waiver within one commit, so this host also ignores its end. */
-void __wrap_blx__agent_wish_of(
-	const struct blx__service *service, const char *node, struct blx__agent_wish *ret_wish)
+void __wrap_blx__agent_wish_of(const struct blx__service *service, struct blx__host_id host,
+	struct blx__agent_wish *ret_wish)
 {
-	__real_blx__agent_wish_of(service, node, ret_wish);
+	__real_blx__agent_wish_of(service, host, ret_wish);
 	if (sim_mutations.which == SIM_MUTATE_NO_MAINTENANCE) {
 		ret_wish->is_suspended = false;
 	}

@@ -138,8 +138,8 @@ static const struct {
 	[NODE] = {"node", "Check that host. Its services move to other nodes, unless their data or "
 			  "their definition keeps them there. \"blixard ls\" shows what is down."},
 	[NODE_GONE] = {"node",
-		"Wait until its host lease has expired, which takes about 90 s after a recovery. "
-		"Until then a new member of that name has no lease, and runs nothing."},
+		"Wait until its services have stopped or moved. Until then a new member of that "
+		"name has no lease, and runs nothing. After a recovery, let its host join again."},
 	[JOB] = {"job", "See \"blixard job status NAME\", and \"blixard job logs NAME\"."},
 	[DNS_NAME] = {"dns-name", "If clients find it by DNS, define it under a name of its own, "
 				  "of letters, digits and \"-\"."},

@@ -303,7 +303,7 @@ bool blx__vm_move(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 {
 	struct move move = {.entry = entry, .tree = tree, .id = id, .record = migration};
 	const struct blx__agent_wish *wish = &entry->wish;
-	bool is_target = strcmp(migration->to, entry->agent->node) == 0;
+	bool is_target = blx__agent_is_node(entry->agent, migration->to);
 
 	PRE(wish->vm);
 

@@ -20,7 +20,7 @@
 static bool is_due(const struct blx__agent_entry *entry, const struct blx__vm *vm)
 {
 	return vm->phase != BLX__VM_IDLE && vm->epoch == entry->wish.epoch &&
-	       strcmp(vm->host_node, entry->agent->node) == 0 &&
+	       blx__agent_is_node(entry->agent, vm->host_node) &&
 	       vm->storage.run != blx__vm_storage_run(vm);
 }
 

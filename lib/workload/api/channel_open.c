@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "workload/api/channel.h"
+#include "store/record/service/host_id.h"
 
 #include <string.h>
 
@@ -38,7 +39,7 @@ static int find_node(blx_client *client, struct blx__channel_to *to, uint64_t un
 	node = kind == BLX_RECORD_VM             ? record->vm.host_node
 	       : record->service.node[0] != '\0' ? record->service.node
 						 : record->service.seen_node;
-	memcpy(ret_node, node, BLX_NAME_SIZE);
+	blx__host_plain_name(node, ret_node); /* the machine may have joined again */
 	blx__record_clear(kind, record);
 	return ret_node[0] != '\0' ? 0
 				   : blx__error_set(error, BLX_ENOENT, "%s %s: it is on no node",

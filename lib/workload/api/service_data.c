@@ -15,6 +15,7 @@
 #include "store/record/table/fields.h"
 #include "workload/api/service.h"
 #include "workload/leader/decide/hand.h"
+#include "store/record/service/host_id.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -113,7 +114,8 @@ static int check_kind(const struct request *request, const struct blx__service *
 		kind == BLX__DATA_LOCAL ? "local" : "shared", request->name);
 }
 
-static int read_node(const struct request *request, bool *ret_is_gone)
+/* Sets *ret_member to the id in the node's record, or to -1 if that member is gone. */
+static int read_node(const struct request *request, int64_t *ret_member)
 {
 	BLX__CLEANUP_FREE struct blx__host *node = blx__malloc(sizeof *node);
 	int rv = node == NULL ? BLX_ENOMEM
@@ -122,38 +124,38 @@ static int read_node(const struct request *request, bool *ret_is_gone)
 					blx__left_ms(request->until_ns), node, NULL, NULL));
 
 	if (rv == 0) {
-		*ret_is_gone = node->gone != 0;
+		*ret_member = node->gone ? -1 : node->member;
 		blx__record_clear(BLX_RECORD_HOST, node);
 	}
 	return rv;
 }
 
-/* The leader forgets the copies of a former member that no stamp can check (decide/depart.c). */
-static bool ends_with_member(const struct request *request, const struct blx__service *service)
-{
-	return request->state == BLX_DATA_ACCEPTED ||
-	       (request->state == BLX_DATA_CURRENT &&
-		       blx__data_kind(&service->data) != BLX__DATA_LOCAL);
-}
-
-/* A mistyped name must not pass, or the node that was meant would keep its outdated copy. */
-static int check_node(const struct request *request, const struct blx__service *service)
+/* A mistyped name must not pass, or the node that was meant would keep its outdated copy. And the
+ * leader would forget what is recorded for a former member (decide/namesakes.c). */
+static int identify_node(const struct request *request, struct blx__service *service)
 {
 	bool is_listed = blx__data_is_current(service, request->node) ||
 			 is(service->data_accepted, request->node);
-	bool is_gone = false;
-	int rv =
-		request->state == BLX_DATA_OUTDATED && is_listed ? 0 : read_node(request, &is_gone);
+	struct blx__host_id host = {.name = request->node};
+	int rv = request->state == BLX_DATA_OUTDATED && is_listed
+			 ? 0
+			 : read_node(request, &host.member);
 
-	if (is_gone && ends_with_member(request, service)) {
+	if (rv == BLX_ENOENT || rv == BLX_EINVAL) {
+		return refuse(request, BLX_ENOENT, "there is no node %.64s", request->node);
+	}
+	if (rv != 0 || request->state == BLX_DATA_OUTDATED) {
+		return 0; /* the client may lack the right to read nodes */
+	}
+	if (host.member < 0 || blx__service_has_namesake(service, host)) {
 		return refuse(request, BLX_ECONFLICT,
 			"the node still belongs to a former member; let the host join, and try "
 			"again when \"blixard node ls\" shows it as Active");
 	}
-	/* The client may lack the right to read nodes. */
-	return rv == BLX_ENOENT || rv == BLX_EINVAL
-		       ? refuse(request, BLX_ENOENT, "there is no node %.64s", request->node)
-		       : 0;
+	if (service->node_members_count > 0) { /* so the cluster version allows ids */
+		blx__service_add_member(service, host);
+	}
+	return 0;
 }
 
 static int outdate_copy(const struct request *request, struct blx__service *service)
@@ -233,7 +235,7 @@ static int change_service(
 	int rv = check_kind(request, service);
 
 	rv = rv != 0 ? rv : check_conditions(request, service, revision);
-	rv = rv != 0 ? rv : check_node(request, service);
+	rv = rv != 0 ? rv : identify_node(request, service);
 	if (rv != 0) {
 		return rv;
 	}

@@ -149,6 +149,10 @@ static int promote_service(
 	if (!promotion->is_resumed) {
 		forget_nodes(service);
 		move_data(promotion, service);
+		if (blx__setting_of(promotion->tree, BLX__SETTING_VERSION) >=
+			BLX__FORMAT_HOST_MEMBERS) {
+			service->node_members_count = 0; /* the ids are those of another cluster */
+		}
 		if (has_waivers(promotion->tree)) {
 			blx__waiver_lose_trace(service);
 			memset(service->moved_from, 0, sizeof service->moved_from);

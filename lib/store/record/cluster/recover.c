@@ -7,14 +7,15 @@
 #include "store/record/table/structs.h"
 #include "store/record/service/data_define.h"
 #include "store/record/service/waiver.h"
+#include "store/record/service/host_id.h"
 
 #include <stdio.h>
 #include <string.h>
 
 /* The next owner gets a token of the new cluster, which is greater than all tokens of the
- * old one. If the last host is in the new cluster, it must first report that the service has
- * stopped there. The last host of a service that was being migrated is cleared. Otherwise
- * the migration would give the service back under its old token. */
+ * old one. No host of the new cluster is the last one, whatever its name and its id. The last host
+ * of an exclusive service that was being migrated is cleared. Otherwise the migration would give
+ * the service back under its old token. A shared one returns to the former member's node. */
 static void recover_service(struct blx__service *service)
 {
 	blx__waiver_lose_trace(service);
@@ -23,7 +24,12 @@ static void recover_service(struct blx__service *service)
 	memset(service->receiver, 0, sizeof service->receiver);
 	service->receiver_epoch = 0;
 	service->seen = BLX_SERVICE_UNKNOWN;
-	if (!service->shared && service->migration[0] != '\0') {
+	memset(service->left, 0, sizeof service->left);
+	service->left_count = 0;
+	service->node_members_count = 0;
+	if (service->migration[0] == '\0') {
+		blx__host_make_former(service->seen_node);
+	} else if (!service->shared) {
 		memset(service->seen_node, 0, sizeof service->seen_node);
 	}
 	if (service->wanted == BLX_SERVICE_RUNNING) {
@@ -31,6 +37,16 @@ static void recover_service(struct blx__service *service)
 		service->state = BLX_SERVICE_UNKNOWN;
 		(void)snprintf(service->detail, sizeof service->detail,
 			"the cluster was recovered: a host of the old one may still run it");
+	}
+}
+
+/* The leader gives the record to the new member of that name (decide/depart.c). */
+static void recover_node(struct blx__host *node)
+{
+	node->lease = 0;
+	if (node->member != 0) {
+		node->member = BLX__MEMBER_RECOVERED;
+		node->gone = 1;
 	}
 }
 
@@ -80,7 +96,7 @@ int blx__record_recover(const struct blx__item *item, char **ret_text)
 	} else if (kind == BLX_RECORD_SERVICE) {
 		recover_service(record);
 	} else {
-		((struct blx__host *)record)->lease = 0;
+		recover_node(record);
 	}
 	*ret_text = has_changed ? blx__record_encode(of, record, NULL) : NULL;
 	blx__free(*(char **)((char *)record + of->extra_at));

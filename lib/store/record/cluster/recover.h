@@ -3,7 +3,8 @@
  * Adapts records for a cluster that was recovered from what was left of an old one. The old
  * cluster may have moved services and changed host leases in the meantime. Its hosts run
  * their services until their leases expire. Recovered services therefore have no owner, and
- * no host lease is known. No run of a job that waited will start. Pure.
+ * no host lease is known. All hosts in the records are former ones (service/host_id.h). No run of a
+ * job that waited will start. Pure.
  */
 #ifndef BLX_RECORD_RECOVER_H
 #define BLX_RECORD_RECOVER_H

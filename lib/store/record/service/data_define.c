@@ -238,6 +238,28 @@ void blx__data_recover(struct blx__service *service)
 	forget_nodes(service);
 }
 
+bool blx__data_forget_node(struct blx__service *service, const char *node)
+{
+	struct blx__data_tie tie = blx__data_tie_of(service);
+	bool is_accepted = is(service->data_accepted, node);
+	bool has_run_there = tie.cause == BLX__TIE_FIRST && is(tie.nodes[0], node) &&
+			     is(service->seen_node, node);
+
+	if (!is_accepted && !has_run_there && !blx__data_is_current(service, node)) {
+		return false;
+	}
+	if (is_accepted) {
+		memset(service->data_accepted, 0, sizeof service->data_accepted);
+	}
+	blx__data_remove_node(service, node);
+	/* Without a stamp, the next start would count as the first, and take any directory. */
+	if (tie.cause != BLX__TIE_NONE && blx__data_kind(&service->data) != BLX__DATA_SHARED &&
+		service->data_stamp.id == 0 && service->data_nodes_count == 0) {
+		service->data_stamp = blx__data_stamp_of_lost(node);
+	}
+	return true;
+}
+
 bool blx__data_lacks_node(const struct blx__service *service)
 {
 	return blx__data_kind(&service->data) == BLX__DATA_LOCAL &&

@@ -32,6 +32,10 @@ void blx__data_lose_trace(struct blx__service *service);
  * local data: a copy that was given up after the backup would still pass the check. */
 void blx__data_recover(struct blx__service *service);
 
+/* Forgets the copy and the acceptance on a node that gets another host. The check of a directory
+ * would not notice each such change. Returns whether the record has changed. */
+bool blx__data_forget_node(struct blx__service *service, const char *node);
+
 /* Returns whether the data is local, and has no node, but a stamp against which its host can check
  * a copy that an operator calls current. */
 bool blx__data_lacks_node(const struct blx__service *service);

@@ -125,6 +125,15 @@ struct blx__data_stamp {
 	char identity[BLX_NAME_SIZE]; /* of the directory; only blixard-helper reads it */
 };
 
+/* The copies of its data, the accepted one, and its last node. */
+#define BLX__NODE_MEMBERS_MAX (BLX__DATA_NODES_MAX + 2)
+
+/* The member that a service's record means by a node's name (service/host_id.h). */
+struct blx__node_member {
+	char node[BLX_NAME_SIZE];
+	int64_t member;
+};
+
 /* Of the service of a job (job/job.h), for its last run. The host writes those from Claimed on.
  */
 enum blx__job_state {
@@ -211,6 +220,8 @@ struct blx__service {
 	/* Nodes that a shared service left and that have not confirmed its stop. */
 	size_t left_count;
 	char left[BLX__VALUES_MAX][BLX_NAME_SIZE];
+	size_t node_members_count;
+	struct blx__node_member node_members[BLX__NODE_MEMBERS_MAX];
 	int vm; /* 1: the leader derives this service from the VM of the same name */
 	char guest_address[BLX__IP_TEXT_SIZE]; /* that has the VM's ports; empty: the host has them
 						*/

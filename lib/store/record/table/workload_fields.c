@@ -122,6 +122,14 @@ static const struct blx__field stamp_fields[] = {
 
 static const struct blx__record stamp_record = PART("a stamp", STAMP, stamp_fields);
 
+static const struct blx__field node_member_fields[] = {
+	{TEXT(struct blx__node_member, node)},
+	{COUNTER(struct blx__node_member, member)},
+};
+
+static const struct blx__record node_member_record =
+	PART("the member of a node", struct blx__node_member, node_member_fields);
+
 /* ---- of both -------------------------------------------------------------------- */
 
 static const char *const service_states[] = {
@@ -249,6 +257,8 @@ static const struct blx__field service_fields[] = {
 	{ENUM(SERVICE, start_reason, start_reasons), ADDED(BLX__FORMAT_START_REASONS), HARMLESS},
 	{TEXT(SERVICE, start_from), ADDED(BLX__FORMAT_START_REASONS), HARMLESS},
 	{TEXTS(SERVICE, left), HARMLESS},
+	{OBJECTS(SERVICE, node_members, &node_member_record), ADDED(BLX__FORMAT_HOST_MEMBERS),
+		HARMLESS},
 	{BOOL(SERVICE, vm), HARMLESS},
 	{TEXT(SERVICE, guest_address), ADDED(BLX__FORMAT_CHECKS), HARMLESS},
 	{TEXT(SERVICE, receiver), HARMLESS},

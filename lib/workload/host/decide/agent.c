@@ -53,12 +53,14 @@ static bool has_companions(const struct blx__service *service)
 	return has;
 }
 
-void blx__agent_wish_of(
-	const struct blx__service *service, const char *node, struct blx__agent_wish *ret_wish)
+void blx__agent_wish_of(const struct blx__service *service, struct blx__host_id host,
+	struct blx__agent_wish *ret_wish)
 {
-	*ret_wish = (struct blx__agent_wish){.owned = strcmp(service->owner, node) == 0,
-		.here = strcmp(service->seen_node, node) == 0,
-		.left = blx__service_has_left(service, node),
+	*ret_wish = (struct blx__agent_wish){
+		.owned = blx__service_means(service, service->owner, host),
+		.here = blx__service_means(service, service->seen_node, host),
+		.left = blx__service_has_left(service, host.name) &&
+			blx__service_means(service, host.name, host),
 		.shared = service->shared != 0,
 		.is_ready = blx__service_is_ready(service),
 		.wants_gates = service->wanted == BLX_SERVICE_RUNNING && service->epoch == 0 &&
@@ -104,7 +106,8 @@ void blx__agent_wish_of(
 		.said_silent = service->reason == BLX_REASON_MANAGER_SILENT};
 	memcpy(ret_wish->migration, service->migration, sizeof ret_wish->migration);
 	ret_wish->sending = ret_wish->owned && service->receiver[0] != '\0';
-	ret_wish->receiving = !ret_wish->owned && strcmp(service->receiver, node) == 0;
+	ret_wish->receiving =
+		!ret_wish->owned && blx__service_means(service, service->receiver, host);
 	ret_wish->waiver = service->waiver;
 	ret_wish->is_suspended = ret_wish->owned && blx__service_is_suspended(service);
 	ret_wish->may_rest = ret_wish->is_workload && service->job_state == BLX__JOB_NONE &&

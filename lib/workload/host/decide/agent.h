@@ -10,6 +10,7 @@
 #include "core/base/error.h"
 #include "core/base/time.h"
 #include "store/record/table/structs.h"
+#include "store/record/service/host_id.h"
 
 #include <blixard/unit.h>
 #include <stdbool.h>
@@ -83,8 +84,8 @@ struct blx__agent_wish {
 	int64_t awaits; /* digest of what the record says that its start waits for; 0: nothing */
 };
 
-void blx__agent_wish_of(
-	const struct blx__service *service, const char *node, struct blx__agent_wish *ret_wish);
+void blx__agent_wish_of(const struct blx__service *service, struct blx__host_id host,
+	struct blx__agent_wish *ret_wish);
 
 /* Turns it into the wish of a cluster that is not the primary: the unit must not run here. */
 void blx__agent_wish_stand_down(struct blx__agent_wish *wish);

@@ -6,8 +6,8 @@
 
 #include <string.h>
 
-void blx__data_wish_of(const struct blx__service *service, uint64_t created, const char *node,
-	struct blx__data_wish *ret_wish)
+void blx__data_wish_of(const struct blx__service *service, uint64_t created,
+	struct blx__host_id host, struct blx__data_wish *ret_wish)
 {
 	*ret_wish = (struct blx__data_wish){.data = service->data,
 		.stamp = service->data_stamp,
@@ -17,17 +17,18 @@ void blx__data_wish_of(const struct blx__service *service, uint64_t created, con
 		.restart = service->restart,
 		.token = blx__data_token(service, created),
 		.is_wanted = service->wanted == BLX_SERVICE_RUNNING,
-		.is_owner = strcmp(service->owner, node) == 0,
-		.is_unstopped = strcmp(service->seen_node, node) == 0 &&
+		.is_owner = blx__service_means(service, service->owner, host),
+		.is_unstopped = blx__service_means(service, service->seen_node, host) &&
 				service->seen != BLX_SERVICE_STOPPED &&
 				service->seen != BLX_SERVICE_FAILED,
-		.lacks_cause = strcmp(service->owner, node) == 0 &&
+		.lacks_cause = blx__service_means(service, service->owner, host) &&
 			       service->seen == BLX_SERVICE_FAILED &&
 			       service->reason == BLX_REASON_NONE,
-		.is_allowed = blx__data_allows(service, node, NULL),
-		.is_accepted = strcmp(service->data_accepted, node) == 0,
-		.is_own_stamp =
-			service->data_stamp.id != 0 && strcmp(service->data_stamp.node, node) == 0,
+		.is_allowed = blx__data_allows(service, host.name, NULL) &&
+			      !blx__service_has_namesake(service, host),
+		.is_accepted = blx__service_means(service, service->data_accepted, host),
+		.is_own_stamp = service->data_stamp.id != 0 &&
+				blx__service_means(service, service->data_stamp.node, host),
 		.may_be_hidden = service->parts_count > 0 ||
 				 blx__data_kind(&service->data) == BLX__DATA_DRBD};
 }

@@ -7,6 +7,7 @@
 #define BLX_PLAN_DATA_STEPS_H
 
 #include "store/record/service/data_dir.h"
+#include "store/record/service/host_id.h"
 
 /* The parts of a service's record that these decisions depend on. */
 struct blx__data_wish {
@@ -27,8 +28,8 @@ struct blx__data_wish {
 	bool may_be_hidden; /* a part may have to come up before the directory can be seen */
 };
 
-void blx__data_wish_of(const struct blx__service *service, uint64_t created, const char *node,
-	struct blx__data_wish *ret_wish);
+void blx__data_wish_of(const struct blx__service *service, uint64_t created,
+	struct blx__host_id host, struct blx__data_wish *ret_wish);
 
 /* Returns whether a verdict on the directory under one wish is also that under the other. */
 bool blx__data_wish_asks_same(const struct blx__data_wish *a, const struct blx__data_wish *b);

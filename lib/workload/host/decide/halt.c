@@ -11,6 +11,7 @@
 #include "store/record/cluster/recover.h"
 #include "store/record/rule/rule.h"
 #include "store/record/service/waiver.h"
+#include "store/record/service/host_id.h"
 
 #include <string.h>
 
@@ -75,6 +76,7 @@ static bool has_waiver(const struct blx__tree *tree, const char *node)
 	struct blx__cursor cursor;
 	const struct blx__item *item =
 		blx__cursor_seek(&cursor, tree, (const uint8_t *)dir, sizeof dir);
+	struct blx__host_id host = {.name = node}; /* a waiver of any of its members counts */
 	bool has = false;
 
 	for (; !has && blx__item_begins(item, dir, sizeof dir); item = blx__cursor_next(&cursor)) {
@@ -86,7 +88,7 @@ static bool has_waiver(const struct blx__tree *tree, const char *node)
 		if (rv == 0) {
 			has = node == NULL ? service->waiver == BLX_WAIVER_UNTRACED
 					   : blx__waiver_is_granted(service->waiver) &&
-						     strcmp(service->seen_node, node) == 0 &&
+						     blx__host_is(host, service->seen_node, 0) &&
 						     !blx__service_has_ended(service);
 			blx__free(service->extra);
 		}

@@ -212,7 +212,7 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	if (entry->revision != revision) {
 		agent->hold_due = true;
 	}
-	blx__agent_wish_of(service, agent->node, &entry->wish);
+	blx__agent_wish_of(service, blx__agent_host(agent), &entry->wish);
 	if (agent->stands_down) {
 		blx__agent_wish_stand_down(&entry->wish);
 	}
@@ -291,7 +291,7 @@ static int take(
 	if (rv != 0) {
 		return rv == BLX_ENOMEM ? rv : 0;
 	}
-	blx__agent_wish_of(service, agent->node, &wish);
+	blx__agent_wish_of(service, blx__agent_host(agent), &wish);
 	if (entry == NULL && is_name(key, key_len) &&
 		(concerns(&wish) ? blx__agent_admit(agent, &wish)
 				 : wish.wanted != BLX_SERVICE_UNKNOWN && !wish.is_workload &&
@@ -456,7 +456,7 @@ void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, 
 	}
 	if ((service->epoch == 0 && service->owner[0] == '\0') || agent->stands_down ||
 		(service->shared && service->epoch > 0 &&
-			strcmp(service->owner, agent->node) != 0)) {
+			!blx__service_means(service, service->owner, blx__agent_host(agent)))) {
 		entry = blx__agent_ask(agent, tree, name);
 	}
 	if (entry != NULL) {

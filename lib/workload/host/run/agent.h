@@ -129,6 +129,7 @@ struct blx__agent {
 	struct blx__agent_copy *copies;    /* owned; a list, of agent_data_copy.c */
 	struct blx__agent_answer *answers; /* owned; of agent_order.c */
 	char node[BLX_NAME_SIZE];
+	int64_t member;           /* its id; set it before the first look */
 	struct blx__list entries; /* owned */
 	size_t count;
 	struct blx__agent_index index;
@@ -140,7 +141,8 @@ struct blx__agent {
 	struct blx__agent_shards shards; /* likewise */
 	int64_t lease_epoch;             /* in the node's record, which has the next revision */
 	uint64_t node_revision;
-	uint64_t number; /* of the last report */
+	int64_t node_member; /* in that record */
+	uint64_t number;     /* of the last report */
 	struct blx__guard_time guard_time;
 	uint64_t hold_until_ns;                 /* of the last hold, which may be in flight */
 	uint64_t held_until_ns;                 /* of the last hold that has taken effect */
@@ -186,6 +188,18 @@ struct blx__agent {
 
 void blx__agent_init(struct blx__agent *agent, const struct blx__agent_ops *ops, void *data,
 	struct blx__units *units, const char *node);
+
+static inline struct blx__host_id blx__agent_host(const struct blx__agent *agent)
+{
+	return (struct blx__host_id){agent->node, agent->member};
+}
+
+/* Returns whether a node in a migration or a VM is this host. The node's record has the id for
+ * them, because it keeps its member while they need it (decide/depart.c). */
+static inline bool blx__agent_is_node(const struct blx__agent *agent, const char *node)
+{
+	return blx__host_is(blx__agent_host(agent), node, agent->node_member);
+}
 
 /* Extends this host's lease to until_ns. The replica must be at least as recent as the
  * renewal. */

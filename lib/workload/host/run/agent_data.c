@@ -22,7 +22,7 @@ void blx__agent_data_take(
 	if (data == NULL) {
 		return;
 	}
-	blx__data_wish_of(service, created, entry->agent->node, &wish);
+	blx__data_wish_of(service, created, blx__agent_host(entry->agent), &wish);
 	if (blx__data_wish_lifts_refusal(&data->wish, &wish)) {
 		data->refusal = BLX__DATA_PASSES;
 		data->refusals = 0;

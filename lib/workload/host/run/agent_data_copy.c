@@ -299,7 +299,7 @@ bool blx__agent_copy_data(struct blx__agent_entry *entry, const struct blx__tree
 	const char *id, struct blx__migration *migration)
 {
 	struct move move = {.entry = entry, .tree = tree, .id = id, .record = migration};
-	bool is_target = strcmp(migration->to, entry->agent->node) == 0;
+	bool is_target = blx__agent_is_node(entry->agent, migration->to);
 
 	PRE(migration->copy_disks && !entry->wish.vm);
 

@@ -36,8 +36,8 @@ static bool has_part_in(const struct blx__agent *agent, const struct blx__migrat
 		       migration->state == BLX_MIGRATION_COPYING ||
 		       (migration->state == BLX_MIGRATION_STOPPING && migration->copy_disks) ||
 		       migration->source_process[0] != '\0') &&
-	       (strcmp(migration->to, agent->node) == 0 ||
-		       strcmp(migration->from, agent->node) == 0);
+	       (blx__agent_is_node(agent, migration->to) ||
+		       blx__agent_is_node(agent, migration->from));
 }
 
 static void migrate(struct blx__agent *agent, const struct blx__tree *tree,

@@ -71,6 +71,7 @@ bool blx__agent_take_epoch(struct blx__agent *agent, const struct blx__tree *tre
 	const struct blx__item *item = NULL;
 	struct blx__key key;
 	int64_t epoch = 0;
+	int64_t member = 0;
 	int rv = 0;
 
 	if (blx__key_child(of->what, of->dir, agent->node, &key, NULL) == 0) {
@@ -88,11 +89,13 @@ bool blx__agent_take_epoch(struct blx__agent *agent, const struct blx__tree *tre
 			return false; /* no record that is not valid gets into the log */
 		}
 		epoch = info->lease_epoch;
+		member = info->member;
 		blx__free(info->extra);
 	}
 	agent->hold_due = agent->hold_due || epoch != agent->lease_epoch;
 	agent->units_due = agent->units_due || epoch != agent->lease_epoch;
 	agent->lease_epoch = epoch;
+	agent->node_member = member;
 	agent->node_revision = item != NULL ? item->mod_revision : 0;
 	return true;
 }

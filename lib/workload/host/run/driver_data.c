@@ -421,7 +421,7 @@ static bool migrate(struct blx__agent_entry *entry, const struct blx__tree *tree
 
 	return migration->state == BLX_MIGRATION_PREPARING &&
 	       migration->answer_reason == BLX_REASON_NONE &&
-	       strcmp(migration->to, entry->agent->node) == 0 &&
+	       blx__agent_is_node(entry->agent, migration->to) &&
 	       blx__driver_answer(migration, blx__data_survey_can_run(entry, tree, why), why);
 }
 

@@ -620,6 +620,7 @@ void blx__steward_units(struct blx__steward *steward, struct blx__units *units)
 
 	steward->units = units;
 	blx__agent_init(&steward->agent, &ops, steward, units, blx__group_own_name(steward->group));
+	steward->agent.member = (int64_t)blx__group_own_id(steward->group);
 	blx__cluster_id_text(
 		blx__group_info(steward->group)->identity->cluster_id, steward->agent.cluster);
 	if (blx__group_env(steward->group)->ops->run_two != NULL) {

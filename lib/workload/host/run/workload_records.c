@@ -48,9 +48,9 @@ static int explain_migration(const struct blx__tree *tree, const char *id, const
 }
 
 static int explain_start(const struct blx__tree *tree, const struct blx__service *service,
-	const char *node, char ret_other[BLX_NAME_SIZE])
+	struct blx__host_id host, char ret_other[BLX_NAME_SIZE])
 {
-	if (strcmp(service->owner, node) != 0) { /* can_accept is asked */
+	if (!blx__service_means(service, service->owner, host)) { /* can_accept is asked */
 		memcpy(ret_other, service->owner, BLX_NAME_SIZE);
 		return BLX_WORKLOAD_BY_MIGRATION;
 	}
@@ -58,27 +58,27 @@ static int explain_start(const struct blx__tree *tree, const struct blx__service
 		return BLX_WORKLOAD_BY_RESTART;
 	}
 	if (service->migration[0] != '\0') {
-		return explain_migration(tree, service->migration, node, ret_other);
+		return explain_migration(tree, service->migration, host.name, ret_other);
 	}
 	memcpy(ret_other, service->start_from, BLX_NAME_SIZE);
 	return service->start_reason;
 }
 
 static int explain_stop(const struct blx__tree *tree, const struct blx__service *service,
-	const char *node, char ret_other[BLX_NAME_SIZE])
+	struct blx__host_id host, char ret_other[BLX_NAME_SIZE])
 {
 	if (service->wanted != BLX_SERVICE_RUNNING) {
 		return BLX_WORKLOAD_BY_REQUEST;
 	}
 	if (service->migration[0] != '\0') {
-		return explain_migration(tree, service->migration, node, ret_other);
+		return explain_migration(tree, service->migration, host.name, ret_other);
 	}
 	if (service->owner[0] == '\0' && service->restart > service->restarted &&
 		service->reason == BLX_REASON_NONE) { /* with another stop timeout */
 		return BLX_WORKLOAD_BY_RESTART;
 	}
-	return strcmp(service->owner, node) != 0 ? BLX_WORKLOAD_BY_HAND_OVER
-						 : BLX_WORKLOAD_BY_UNKNOWN;
+	return !blx__service_means(service, service->owner, host) ? BLX_WORKLOAD_BY_HAND_OVER
+								  : BLX_WORKLOAD_BY_UNKNOWN;
 }
 
 int blx__workload_explain(
@@ -86,6 +86,7 @@ int blx__workload_explain(
 {
 	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
 	struct blx__image *image = blx__catalog_pin(blx__group_info(group)->catalog);
+	struct blx__host_id host = {blx__group_own_name(group), (int64_t)blx__group_own_id(group)};
 	int reason = BLX_WORKLOAD_BY_UNKNOWN;
 
 	ret_other[0] = '\0';
@@ -97,7 +98,7 @@ int blx__workload_explain(
 			reason = BLX_WORKLOAD_BY_REQUEST;
 		} else if (decode(BLX_RECORD_SERVICE, item, service)) {
 			reason = (is_start ? explain_start : explain_stop)(
-				tree, service, blx__group_own_name(group), ret_other);
+				tree, service, host, ret_other);
 			blx__free(service->extra);
 		}
 	}
@@ -165,8 +166,12 @@ static uint64_t patience_ns(const struct blx__members *members, const struct cen
 		service->seen == BLX_SERVICE_STOPPED || service->seen == BLX_SERVICE_FAILED;
 	struct blx__agent_wish wish;
 
-	blx__agent_wish_of(service, service->seen_node, &wish);
-	if (presence == ABSENT || !wish.is_workload || (!wish.owned && has_ended)) {
+	if (presence == ABSENT) {
+		return 0;
+	}
+	blx__agent_wish_of(
+		service, (struct blx__host_id){member->name, (int64_t)member->id}, &wish);
+	if (!wish.here || !wish.is_workload || (!wish.owned && has_ended)) {
 		return 0;
 	}
 	if (presence == STAYS &&

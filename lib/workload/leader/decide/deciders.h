@@ -10,6 +10,10 @@
 
 #include "workload/leader/decide/hand.h"
 
+/* Removes a host from the records of services when another member has taken its node. It comes
+ * before all deciders that move services. */
+void blx__plan_namesakes(struct blx__scene *scene, struct blx__moves *moves);
+
 /* Advances each migration by one step. */
 void blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves);
 
@@ -77,6 +81,7 @@ static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *mo
 	if (scene->share.has_gaps) {
 		return; /* not all that is on a node has a use (service/use.h) */
 	}
+	blx__plan_namesakes(scene, moves);
 	blx__plan_migrations(scene, moves);
 	blx__plan_jobs(scene, moves);
 	blx__plan_services(scene, moves);

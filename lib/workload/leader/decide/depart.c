@@ -10,8 +10,8 @@
 #include "workload/leader/decide/deciders.h"
 #include "placement/reserve.h"
 #include "store/kv/path.h"
-#include "store/record/service/data.h"
-#include "store/record/service/data_dir.h"
+#include "store/record/service/data_define.h"
+#include "store/record/service/host_id.h"
 #include "store/record/table/fields.h"
 
 #include <string.h>
@@ -91,7 +91,8 @@ static bool is_abandoned(struct blx__scene *scene, const char *name)
 {
 	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
 
-	return (node != NULL && node->gone) || blx__scene_awaits_member(scene, name);
+	return (node != NULL && node->gone) || blx__host_is_former(name) ||
+	       blx__scene_awaits_member(scene, name);
 }
 
 /* Marks services as stopped that had their last place on such a node, once their fence has passed.
@@ -157,42 +158,23 @@ static bool is_needed(struct blx__scene *scene, const char *node)
 	return false;
 }
 
-/* True if the service has run on the node, which would get to write the first stamp. */
-static bool has_left_unstamped(const struct blx__service *service, const char *node)
+/* Returns whether the record had the node by its name alone, and has changed. Below cluster version
+ * 6 no record can have an id, so the data on the node is forgotten before another host gets it. */
+static bool release(struct blx__hand *hand, const char *node)
 {
-	struct blx__data_tie tie = blx__data_tie_of(service);
-
-	return tie.cause == BLX__TIE_FIRST && blx__data_tie_allows(&tie, node) &&
-	       strcmp(service->seen_node, node) == 0;
+	if (!hand->scene->has_host_members) {
+		return blx__data_forget_node(hand->service, node);
+	}
+	if (blx__service_member_of(hand->service, node) != 0) {
+		return false;
+	}
+	blx__hand_identify_hosts(hand, hand->name, hand->service);
+	return blx__service_member_of(hand->service, node) != 0;
 }
 
-/* Another host may get the node's name. The check of a directory would not notice that, because a
- * replica, an accepted copy and a directory that was empty at the last start need no stamp. Returns
- * whether the record has changed. */
-static bool forget_copy(struct blx__service *service, const char *node)
-{
-	bool is_unstamped = has_left_unstamped(service, node);
-	bool is_unchecked = blx__data_is_current(service, node) &&
-			    (blx__data_kind(&service->data) != BLX__DATA_LOCAL ||
-				    blx__data_stamp_is_blank(&service->data_stamp));
-	/* Before the first stamp, the last node would get the first start instead. */
-	bool is_accepted = strcmp(service->data_accepted, node) == 0 &&
-			   (service->data_stamp.id != 0 || service->seen_node[0] == '\0');
-
-	if (is_unchecked) {
-		blx__data_remove_node(service, node);
-	}
-	if (is_accepted) {
-		memset(service->data_accepted, 0, sizeof service->data_accepted);
-	}
-	if (is_unstamped) {
-		service->data_stamp = blx__data_stamp_of_lost(node);
-	}
-	return is_unstamped || is_unchecked || is_accepted;
-}
-
-/* Returns false while a service may still count on a copy of its data on the node. */
-static bool forget_copies(struct blx__scene *scene, const char *node, struct blx__moves *moves)
+/* A record lacks the id if the leader has not written it since cluster version 6, or if a client
+ * has put the name into it. Returns false while such a record is left. */
+static bool release_all(struct blx__scene *scene, const char *node, struct blx__moves *moves)
 {
 	bool is_done = true;
 
@@ -201,24 +183,37 @@ static bool forget_copies(struct blx__scene *scene, const char *node, struct blx
 		struct blx__hand hand;
 		bool has_changed;
 
-		if (!service->has_data) {
+		if (!service->has_data && !service->vm &&
+			(service->seen_member != 0 || strcmp(service->seen_node, node) != 0)) {
 			continue;
 		}
 		if (!blx__hand_begin(&hand, scene, service->name)) {
 			return false;
 		}
-		has_changed = forget_copy(hand.service, node);
+		has_changed = release(&hand, node);
+		is_done = is_done && !has_changed && hand.code != BLX_ENOMEM;
 		if (has_changed && !service->moved && !blx__moves_full(moves)) {
 			blx__hand_end(&hand, moves, NULL);
 		} else {
 			blx__hand_drop(&hand);
 		}
-		is_done = is_done && !has_changed;
 	}
 	return is_done;
 }
 
-/* Another member has the node's name. Gives it the record, including the operator's settings. */
+static bool has_successor(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	return scene->has_member != NULL && scene->has_member(node->name, scene->data);
+}
+
+/* The hosts of a recovered cluster join one by one, and their records have the labels. */
+static bool awaits_successor(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	return scene->recovered && node->facts.member == BLX__MEMBER_RECOVERED &&
+	       !has_successor(scene, node);
+}
+
+/* Another member has the node's name. Gives it the record, with the settings that go by name. */
 static void hand_over(struct blx__hand *hand, const struct blx__scene_node *node)
 {
 	BLX__CLEANUP_FREE struct blx__host *info = blx__malloc(sizeof *info);
@@ -235,6 +230,7 @@ static void hand_over(struct blx__hand *hand, const struct blx__scene_node *node
 	info->member = 0;
 	info->gone = 0;
 	info->evicted = 0;
+	info->maintenance = 0;
 	info->draining = 0;
 	info->copy_data = 0;
 	info->drain_deadline = 0;
@@ -256,16 +252,25 @@ static int end_node(const struct blx__scene_node *node, struct blx__txn *txn)
 	return rv != 0 ? rv : delete_below(txn, BLX__CAPACITY_DIR, node->name);
 }
 
+/* Reservations are what clients have stored, so a recovery keeps those of a host that returns. */
+static bool keeps_reservations(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	return node->facts.member == BLX__MEMBER_RECOVERED &&
+	       (scene->recovered || has_successor(scene, node));
+}
+
 static void look_at(struct blx__scene *scene, const struct blx__scene_node *node, bool is_free,
 	struct blx__moves *moves)
 {
 	struct blx__hand hand;
-	size_t ended;
+	size_t ended = 0;
 
 	PRE(node->gone); /* all that is on it ends */
 
 	blx__hand_begin_bare(&hand, scene);
-	hand.code = end_reservations(scene, node->name, &hand.txn, &ended);
+	if (!keeps_reservations(scene, node)) {
+		hand.code = end_reservations(scene, node->name, &hand.txn, &ended);
+	}
 	if (ended == 0 && !is_free) {
 		blx__hand_drop(&hand);
 		return;
@@ -273,8 +278,7 @@ static void look_at(struct blx__scene *scene, const struct blx__scene_node *node
 	if (ended == 0 && scene->has_unit_reports) { /* it must not count for another host */
 		blx__hand_note(&hand, delete_below(&hand.txn, BLX__UNITS_DIR, node->name));
 	}
-	if (ended == 0 && hand.code == 0 && scene->has_member != NULL &&
-		scene->has_member(node->name, scene->data)) {
+	if (ended == 0 && hand.code == 0 && has_successor(scene, node)) {
 		hand_over(&hand, node);
 	} else if (ended == 0 && hand.code == 0) {
 		hand.code = end_node(node, &hand.txn);
@@ -289,8 +293,9 @@ void blx__plan_departed(struct blx__scene *scene, struct blx__moves *moves)
 	settle(scene, moves);
 	for (i = 0; scene->has_leavers && i < scene->nodes_count && !blx__moves_full(moves); i++) {
 		const struct blx__scene_node *node = scene->nodes[i];
-		bool is_free = node->gone && !is_needed(scene, node->name) &&
-			       forget_copies(scene, node->name, moves);
+		bool is_free = node->gone && !awaits_successor(scene, node) &&
+			       !is_needed(scene, node->name) &&
+			       release_all(scene, node->name, moves);
 
 		if (node->gone && !scene->share.is_remote && !blx__moves_full(moves)) {
 			look_at(scene, node, is_free, moves);

@@ -350,12 +350,20 @@ static void assert_step(struct blx__hand *hand, const char *name, const struct b
 void blx__hand_put(
 	struct blx__hand *hand, int kind, const char *name, const void *record, uint64_t revision)
 {
+	BLX__CLEANUP_FREE struct blx__service *service = NULL;
 	const struct blx__record *of = blx__record_of(kind);
 	struct blx__key key;
 	int rv = blx__key_child(of->what, of->dir, name, &key, NULL);
 
 	if (kind == BLX_RECORD_SERVICE) {
-		assert_step(hand, name, record, revision);
+		service = blx__memdup(record, sizeof *service);
+		if (service == NULL) {
+			blx__hand_note(hand, BLX_ENOMEM);
+			return;
+		}
+		assert_step(hand, name, service, revision);
+		blx__hand_identify_hosts(hand, name, service);
+		record = service;
 	}
 	blx__hand_note(hand, rv != 0 ? rv
 				     : blx__record_replace(&hand->txn, of, record, key.bytes,

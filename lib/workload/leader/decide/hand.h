@@ -142,6 +142,11 @@ void blx__hand_rely_on_no_recovery(struct blx__hand *hand);
 void blx__hand_rely_on_record(
 	struct blx__hand *hand, int kind, const char *name, uint64_t revision);
 
+/* Updates the ids of hosts in a service's record. Makes the step fail if one of these hosts was
+ * replaced. blx__hand_put() does so. */
+void blx__hand_identify_hosts(
+	struct blx__hand *hand, const char *name, struct blx__service *service);
+
 /* Writes another record, provided that the stored one still has the given revision. */
 void blx__hand_put(
 	struct blx__hand *hand, int kind, const char *name, const void *record, uint64_t revision);

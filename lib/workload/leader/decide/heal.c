@@ -165,7 +165,11 @@ static void forget_departed(struct blx__scene *scene, const struct blx__scene_se
 		return;
 	}
 	for (i = hand.service->left_count; i-- > 0;) {
-		if (!scene->has_member(hand.service->left[i], scene->data)) {
+		const struct blx__scene_node *node =
+			blx__scene_node_of(scene, hand.service->left[i]);
+
+		if ((node != NULL && node->gone) ||
+			!scene->has_member(hand.service->left[i], scene->data)) {
 			blx__hand_rely_on_view(&hand, hand.service->left[i]); /* or it may be new */
 			changed |= blx__service_forget_left(hand.service, hand.service->left[i]);
 		}

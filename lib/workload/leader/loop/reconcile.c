@@ -12,6 +12,7 @@
 #include "store/record/table/fields.h"
 #include "store/record/table/replace.h"
 #include "store/record/table/structs.h"
+#include "store/record/service/unit_report.h"
 
 #include <string.h>
 
@@ -157,11 +158,23 @@ static int64_t kept_ago_ns(const char *name, void *data)
 
 /* ---- nodes ---------------------------------------------------------------------- */
 
+/* The report on units ends with its member, because a new member of that name writes the same key
+ * before it has the node. */
+static int delete_report(struct blx__txn *txn, const char *name)
+{
+	struct blx__key key;
+	int rv = blx__key_child("a report", BLX__UNITS_DIR, name, &key, NULL);
+	struct blx__txn_line line = {.kind = BLX__TXN_DELETE, .key = key.bytes, .key_len = key.len};
+
+	return rv != 0 ? rv : blx__txn_add(txn, &line);
+}
+
 /* Replaces the record that was read. */
 static void submit_record(struct blx__reconcile *reconcile, const char *name,
 	const struct blx__host *info, uint64_t revision)
 {
 	const struct blx__record *of = blx__record_of(BLX_RECORD_HOST);
+	bool ends_report = info->gone && reconcile->scene.has_unit_reports;
 	struct blx__key key;
 	struct blx__txn txn;
 
@@ -169,6 +182,7 @@ static void submit_record(struct blx__reconcile *reconcile, const char *name,
 	reconcile->under_way +=
 		blx__key_child(of->what, of->dir, name, &key, NULL) == 0 &&
 		blx__record_replace(&txn, of, info, key.bytes, key.len, revision) == 0 &&
+		(!ends_report || delete_report(&txn, name) == 0) &&
 		reconcile->ops->submit(&txn, "", reconcile->data);
 	blx__txn_finish(&txn);
 }

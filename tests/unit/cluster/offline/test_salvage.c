@@ -338,7 +338,7 @@ Test(salvage, nobody_owns_a_service_in_the_new_cluster, .init = begin, .fini = e
 	struct blx__image *image = rebase(old, "0123456789abcdef");
 
 	cr_assert_not(says(image, "/:services/s", "owner"));
-	cr_assert(says(image, "/:services/s", "\"seen_node\":\"n1\""), "whose word is needed");
+	cr_assert(says(image, "/:services/s", "\"seen_node\":\"n1@former\""), "no new n1");
 	cr_assert(says(image, "/:services/s", "\"epoch\":5"));
 	cr_assert(says(image, "/:services/s", "\"more\":1"));
 	cr_assert_not(says(image, "/:services/t", "\"seen\":"), "it may run by now");

@@ -107,7 +107,7 @@ static void renew(struct fleet_host *host)
 
 	host->heard_ns = fleet.now_ns;
 	host->agent.lacks_lease = blx__lease_fault(&facts, host->fault);
-	if (blx__lease_may_renew(&facts)) {
+	if (!host->lacks_node && blx__lease_may_renew(&facts)) {
 		host->kept_ns = fleet.now_ns;
 		blx__agent_lease(&host->agent, fleet.now_ns + fleet.lease_ns);
 	}
@@ -120,6 +120,9 @@ void fleet_host_step(struct fleet_host *host)
 	}
 	if (host->image == NULL && host->member != 0 && !host->agent.stands_down) {
 		renew(host);
+	}
+	if (host->member != 0) { /* a removed member keeps its id */
+		host->agent.member = (int64_t)host->member;
 	}
 	blx__agent_look(&host->agent);
 	for (size_t i = 0; i < host->reports.len / sizeof(struct report); i++) {

@@ -24,6 +24,7 @@ struct fleet_host {
 	uint64_t heard_ns;                 /* when the leader heard it */
 	uint64_t kept_ns;                  /* when the leader renewed its lease */
 	char fault[BLX__LEASE_FAULT_SIZE]; /* while agent.lacks_lease */
+	bool lacks_node;                   /* its member is new, so it gets no lease yet */
 	bool cannot_hold;                  /* fleet_hold() fails */
 	uint64_t hold_until_ns;            /* of the last fleet_hold() */
 	struct blx__buf reports; /* the results of its writes, until fleet_host_step() ends */

@@ -25,7 +25,7 @@ static const struct blx__data_wish *wish_of(const char *node)
 {
 	static struct blx__data_wish wish;
 
-	blx__data_wish_of(&service, 1, node, &wish);
+	blx__data_wish_of(&service, 1, (struct blx__host_id){node, 1}, &wish);
 	return &wish;
 }
 

@@ -428,12 +428,33 @@ Test(agent, that_a_manager_is_silent_is_read_from_the_reason_and_not_from_the_te
 
 	memset(&service, 0, sizeof service);
 	(void)strcpy(service.detail, BLX__AGENT_SILENT);
-	blx__agent_wish_of(&service, "A", &wish);
+	blx__agent_wish_of(&service, (struct blx__host_id){"A", 1}, &wish);
 	cr_assert(!wish.said_silent);
 	service.reason = BLX_REASON_MANAGER_SILENT;
 	(void)strcpy(service.detail, "in other words");
-	blx__agent_wish_of(&service, "A", &wish);
+	blx__agent_wish_of(&service, (struct blx__host_id){"A", 1}, &wish);
 	cr_assert(wish.said_silent);
+}
+
+Test(agent, a_record_about_another_member_of_its_name_asks_nothing_of_a_host)
+{
+	static struct blx__service service = {.owner = "A",
+		.seen_node = "A",
+		.left_count = 1,
+		.left = {"B"},
+		.receiver = "C",
+		.node_members_count = 3,
+		.node_members = {{"A", 1}, {"B", 2}, {"C", 3}}};
+
+	for (size_t i = 0; i < service.node_members_count; i++) {
+		struct blx__host_id host = {service.node_members[i].node, (int64_t)i + 1};
+
+		blx__agent_wish_of(&service, host, &wish);
+		cr_assert(i == 0 ? wish.owned && wish.here : i == 1 ? wish.left : wish.receiving);
+		host.member = 9;
+		blx__agent_wish_of(&service, host, &wish);
+		cr_assert(!wish.owned && !wish.here && !wish.left && !wish.receiving);
+	}
 }
 
 /* Whether that can be written down or not. */

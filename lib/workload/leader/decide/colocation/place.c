@@ -151,7 +151,8 @@ static bool choose(struct placing *placing)
 {
 	const struct blx__colocated *preferring = NULL;
 	const char *avoid = NULL;
-	const char *last = NULL;
+	char last[BLX_NAME_SIZE];
+	bool has_last = false;
 	bool is_start = false;
 
 	BLX__COLOCATION_FOREACH (member, &placing->all) {
@@ -163,7 +164,7 @@ static bool choose(struct placing *placing)
 			avoid = prefers || blx__scene_fails_too_often(entry) ? entry->seen_node
 									     : avoid;
 			is_start = is_start || blx__scene_is_retired(entry);
-			last = last != NULL ? last : blx__scene_last_host(entry);
+			has_last = has_last || blx__scene_last_host(entry, last);
 		}
 	}
 	if (preferring != NULL) {
@@ -176,7 +177,7 @@ static bool choose(struct placing *placing)
 			return found;
 		}
 	}
-	if (last != NULL && avoid == NULL &&
+	if (has_last && avoid == NULL &&
 		fits(placing, (struct blx__colocation_fit){.only = last, .with_stopped = true})) {
 		return true;
 	}

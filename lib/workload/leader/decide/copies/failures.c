@@ -3,16 +3,19 @@
  * A copy that keeps failing may have a bad host or a bad version. Another node tells which. The
  * version keeps the nodes on which it has failed, so that its copies do not return there:
  *
- *	"failed_on": {"n1": 1767225600000}
+ *	"failed_on": {"n1": 1767225600000}, "failed_members": {"n1": 7}
  *
- * The values are the cluster's times in ms. Members of earlier versions keep the field with any
- * value, so what has another form counts as absent.
+ * The values are the cluster's times in ms, and from cluster version 6 on the ids of the hosts.
+ * Members of earlier versions keep the fields with any value, so what has another form counts as
+ * absent.
  */
 #include "workload/leader/decide/copies/copies.h"
 
 #include "core/base/format.h"
+#include "store/record/service/host_id.h"
 
-#define FAILED_ON "failed_on"
+#define FAILED_ON      "failed_on"
+#define FAILED_MEMBERS "failed_members"
 
 /* After this long a node is tried again: it may have been mended, or not have been the cause. */
 #define KEPT_MS (INT64_C(15) * 60 * 1000)
@@ -33,10 +36,25 @@ static const char *name_of(const struct blx__copies *copies, size_t node)
 	return blx__word_text(&copies->model->words, copies->model->nodes[node].name);
 }
 
+static struct blx__host_id host_of(const struct blx__copies *copies, size_t node)
+{
+	const char *name = name_of(copies, node);
+	const struct blx__scene_node *entry = blx__scene_node_of(copies->scene, name);
+
+	return (struct blx__host_id){name, entry != NULL ? entry->facts.member : 0};
+}
+
+/* Returns NULL unless the version has failed on the node's present host. */
 static json_t *time_of(const struct blx__copies *copies, int role, size_t node)
 {
-	return json_object_get(
-		json_object_get(copies->versions[role]->json, FAILED_ON), name_of(copies, node));
+	const json_t *version = copies->versions[role]->json;
+	const char *name = name_of(copies, node);
+	const json_t *member = json_object_get(json_object_get(version, FAILED_MEMBERS), name);
+	json_t *time = json_object_get(json_object_get(version, FAILED_ON), name);
+
+	return time != NULL && blx__host_is(host_of(copies, node), name, json_integer_value(member))
+		       ? time
+		       : NULL;
 }
 
 void blx__failures_read(struct blx__copies *copies, int role)
@@ -58,7 +76,24 @@ void blx__failures_read(struct blx__copies *copies, int role)
 	}
 }
 
-/* Drops the nodes whose time is over. Leaves the version as it is if out of memory. */
+/* Writes the ids of the failed nodes, with the further one. Returns 0, or -1 if out of memory. */
+static int write_members(const struct blx__copies *copies, int role, size_t further)
+{
+	json_t *members = json_object();
+	int rv = 0;
+
+	for (size_t i = 0; rv == 0 && i < copies->model->nodes_count; i++) {
+		if (i == further || copies->nodes[i].has_failed[role]) {
+			rv = json_object_set_new(members, name_of(copies, i),
+				json_integer(host_of(copies, i).member));
+		}
+	}
+	rv = rv != 0 ? rv : json_object_set(copies->versions[role]->json, FAILED_MEMBERS, members);
+	json_decref(members);
+	return rv;
+}
+
+/* Drops the nodes whose time is over. Leaves the times as they are if out of memory. */
 static bool add_node(struct blx__copies *copies, int role, size_t node)
 {
 	json_t *nodes = json_object();
@@ -69,6 +104,9 @@ static bool add_node(struct blx__copies *copies, int role, size_t node)
 		if (copies->nodes[i].has_failed[role]) {
 			rv = json_object_set(nodes, name_of(copies, i), time_of(copies, role, i));
 		}
+	}
+	if (rv == 0 && copies->scene->has_host_members) {
+		rv = write_members(copies, role, node);
 	}
 	if (rv == 0) {
 		rv = json_object_set(copies->versions[role]->json, FAILED_ON, nodes);

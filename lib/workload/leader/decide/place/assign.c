@@ -160,7 +160,7 @@ static void note_origin(const struct blx__hand *hand)
 	if (!is_displaced(hand->scene, entry)) {
 		memset(origin, 0, sizeof hand->service->moved_from);
 	} else if (origin[0] == '\0') {
-		memcpy(origin, entry->seen_node, sizeof hand->service->moved_from);
+		blx__host_plain_name(entry->seen_node, origin);
 	}
 }
 

@@ -4,6 +4,7 @@
 #define BLX_PLAN_ASSIGN_H
 
 #include "workload/leader/decide/hand.h"
+#include "store/record/service/host_id.h"
 
 enum blx__placed {
 	BLX__PLACED_GIVEN,
@@ -32,14 +33,20 @@ static inline bool blx__scene_is_stranded(const struct blx__scene_service *servi
 		       (service->reason == BLX_REASON_NO_DATA && service->owner[0] == '\0'));
 }
 
-/* Returns the node that a start should return to, as the service's files may be there. NULL: none.
- * A VM knows its disks, and neither a copy nor a run of a job has a node of its own. */
-static inline const char *blx__scene_last_host(const struct blx__scene_service *service)
+/* Finds the node that a start should return to, as the service's files may be there. That goes by
+ * name, since the machine may have joined again. False: none. A VM knows its disks, and neither a
+ * copy nor a run of a job has a node of its own. */
+static inline bool blx__scene_last_host(
+	const struct blx__scene_service *service, char ret_node[BLX_NAME_SIZE])
 {
 	bool is_start = blx__scene_is_retired(service) && !blx__scene_is_stranded(service);
 	bool is_plain = !service->vm && !service->is_job && !blx__scene_has_deployment(service);
 
-	return is_start && is_plain && service->seen_node[0] != '\0' ? service->seen_node : NULL;
+	if (!is_start || !is_plain || service->seen_node[0] == '\0') {
+		return false;
+	}
+	blx__host_plain_name(service->seen_node, ret_node);
+	return true;
 }
 
 /* True if the service fails too often on its node. After as many failures on another node, it

@@ -48,7 +48,7 @@ static bool lacks_unit(const struct blx__unit_row *row)
 	return row->fault == BLX__UNIT_FAULT_NOT_INSTALLED || row->fault == BLX__UNIT_FAULT_MASKED;
 }
 
-/* A host that has joined again, as after a restore, must wait for its node's record. */
+/* A host that has joined under the name of a removed one must wait for its node's record. */
 static bool is_rejoining(
 	struct blx__scene *scene, const struct blx__plan_node *node, const char *name)
 {

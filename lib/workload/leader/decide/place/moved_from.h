@@ -5,8 +5,8 @@
 
 #include "workload/leader/decide/hand.h"
 
-/* Updates moved_from of a service that has got a node. from: the node that had it before; empty:
+/* Updates moved_from of a service that has got a node. node: that had it before; empty:
  * none. is_displaced: the cluster had to take it from there. */
-void blx__comeback_note(const struct blx__hand *hand, const char *from, bool is_displaced);
+void blx__comeback_note(const struct blx__hand *hand, const char *node, bool is_displaced);
 
 #endif

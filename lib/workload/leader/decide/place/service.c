@@ -87,9 +87,9 @@ static bool choose(struct blx__hand *hand, const char *from, const char *avoid,
 static bool choose_last_host(const struct blx__hand *hand, const struct blx__scene_service *service,
 	char ret_node[BLX_NAME_SIZE])
 {
-	const char *last = blx__scene_last_host(service);
+	char last[BLX_NAME_SIZE];
 
-	if (last == NULL || hand->service->prefer[0] != '\0' ||
+	if (!blx__scene_last_host(service, last) || hand->service->prefer[0] != '\0' ||
 		blx__scene_fails_too_often(service) || blx__hand_reasons(hand, last) != 0) {
 		return false;
 	}

@@ -130,6 +130,11 @@ static void follow_node(struct change *change)
 	struct blx__scene_node *node = change->entry;
 
 	keep_order_time(change, node);
+	if (node->claimed) {
+		const uint64_t pair[] = {blx__index_key(node->name), (uint64_t)node->facts.member};
+
+		change->scene->members_digest ^= blx__table_hash(pair, sizeof pair);
+	}
 	if (node->is_steady) {
 		wake_indexed(
 			change->scene, BLX__SCENE_SERVICES, BLX__SERVICES_BY_OWNER, node->name);
@@ -229,6 +234,15 @@ static void wake_for_share(struct blx__scene *scene)
 	scene->settled_under = now;
 }
 
+/* Any service may have a host that the new member of a node has replaced. */
+static void wake_for_members(struct blx__scene *scene)
+{
+	if (scene->settled_members != scene->members_digest) {
+		scene->settled_members = scene->members_digest;
+		blx__roll_wake_all(&scene->rolls[BLX__SCENE_SERVICES]);
+	}
+}
+
 static void wake_for_nodes(struct blx__scene *scene)
 {
 	for (size_t i = 0; scene->services_count > 0 && i < scene->nodes_count; i++) {
@@ -295,11 +309,14 @@ static void add_reported(struct blx__scene *scene)
 /* ---- a pass ---------------------------------------------------------------------- */
 
 /* Forgets the moves of the last pass, which may have failed. */
-static void reset_service(const struct blx__scene *scene, struct blx__scene_service *service)
+static void reset_service(struct blx__scene *scene, struct blx__scene_service *service)
 {
 	if (service->share_version != scene->share.version) {
 		service->share_version = scene->share.version;
 		service->is_foreign = !blx__scene_holds(scene, service->name);
+	}
+	if (service->checked_members != scene->members_digest) {
+		blx__scene_check_hosts(scene, service);
 	}
 	service->moved = service->is_foreign;
 	service->is_planned = false;
@@ -322,6 +339,7 @@ void blx__queue_refresh(struct blx__scene *scene)
 	struct change change = {.scene = scene};
 
 	wake_for_share(scene);
+	wake_for_members(scene);
 	wake_for_nodes(scene);
 	wake_for_calendars(scene);
 	for (; change.roll < BLX__SCENE_ROLLS; change.roll++) {

@@ -11,6 +11,7 @@
 #include "store/record/table/fields.h"
 #include "store/record/cluster/recover.h"
 #include "store/record/cluster/settings.h"
+#include "store/record/service/host_id.h"
 
 #include <string.h>
 
@@ -162,6 +163,9 @@ bool blx__scene_is_fenced(
 	}
 	if (blx__stay_awaits_host(service)) {
 		return false;
+	}
+	if (blx__host_is_former(name)) { /* only a recovery leaves a run on such a host */
+		return blx__scene_has_outlived(scene, service->stop_agreed);
 	}
 	if (scene->share.is_sharded && node != NULL) {
 		return blx__scene_has_outlived(scene, service->stop_agreed) &&

@@ -90,6 +90,11 @@ struct blx__scene_service {
 	bool has_constraints;
 	bool has_data;        /* a directory (service/data.h) */
 	bool owner_is_barred; /* by the service's data */
+	/* decide/namesakes.c */
+	bool has_other_hosts;   /* its record has the id of another node than seen_node */
+	bool has_replaced_host; /* as of the scene's members_digest in the next field */
+	uint64_t checked_members;
+	int64_t seen_member; /* 0: the record has no id for seen_node */
 	bool has_colocation;
 	bool is_planned; /* then: this look requests a migration of the colocation */
 	char node[BLX_NAME_SIZE];
@@ -318,8 +323,10 @@ struct blx__scene {
 	bool has_model;         /* the model is that of this look */
 	struct blx__roll rolls[BLX__SCENE_ROLLS];
 	struct blx__table indexes[BLX__SCENE_INDEXES];
-	uint64_t settled_under; /* the share and the cluster version of the last look */
-	int64_t jobs_due_at;    /* no settled job is due before this time */
+	uint64_t settled_under;   /* the share and the cluster version of the last look */
+	uint64_t members_digest;  /* of the names and members of all nodes; 0: none has a member */
+	uint64_t settled_members; /* that of the last look */
+	int64_t jobs_due_at;      /* no settled job is due before this time */
 	/* the lists of the rolls, borrowed */
 	struct blx__scene_service **services; /* sorted by name */
 	size_t services_count;
@@ -359,6 +366,7 @@ struct blx__scene {
 	bool has_waivers;              /* likewise */
 	bool has_colocations;          /* likewise */
 	bool has_use_ports;            /* likewise */
+	bool has_host_members;         /* likewise */
 	size_t next_explained;         /* index of the service at which decide/gates.c continues */
 	size_t next_checked;           /* index of the next service whose constraints are checked */
 	size_t next_deployment;        /* index of the next one to decide for */
@@ -425,6 +433,9 @@ int blx__scene_read(const struct blx__scene *scene, int kind, const char *name, 
 /* The same for any table. */
 int blx__scene_read_as(const struct blx__scene *scene, const struct blx__record *of,
 	const char *name, void *ret_record, uint64_t *ret_revision);
+
+/* Sets the entry's has_replaced_host. */
+void blx__scene_check_hosts(struct blx__scene *scene, struct blx__scene_service *service);
 
 /* Returns whether this member decides for the service or VM of that name. */
 bool blx__scene_holds(const struct blx__scene *scene, const char *name);

@@ -21,6 +21,7 @@
 #include "store/record/vm/vm.h"
 #include "store/record/service/waiver.h"
 #include "store/record/vm/vm_storage.h"
+#include "store/record/service/host_id.h"
 
 #include <string.h>
 
@@ -102,6 +103,8 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->failures_max = from->failures_max;
 	to->epoch = from->epoch;
 	to->lease_epoch = from->lease_epoch;
+	to->seen_member = blx__service_member_of(from, from->seen_node);
+	to->has_other_hosts = from->node_members_count > (to->seen_member != 0 ? 1U : 0U);
 	copy_name(to->node, from->node);
 	copy_name(to->owner, from->owner);
 	copy_name(to->seen_node, from->seen_node);

@@ -60,7 +60,8 @@ static bool service_is_settled(
 	return (service->owner[0] != '\0' ? owned_is_settled(scene, service)
 					  : unowned_is_settled(service)) &&
 	       service->migration[0] == '\0' && service->left_count == 0 &&
-	       service->gate_digest_due == 0 && blx__scene_use_is_right(scene, service) &&
+	       !service->has_replaced_host && service->gate_digest_due == 0 &&
+	       blx__scene_use_is_right(scene, service) &&
 	       (!service->vm || blx__scene_vm_of(scene, service->name) != NULL) &&
 	       (!blx__scene_has_deployment(service) ||
 		       blx__scene_deployment_of(scene, service) != NULL);
