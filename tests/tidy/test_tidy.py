@@ -69,6 +69,8 @@ FAULTS = {
     "deciding by a text of the interface": (
         "cli/a.c", LICENCE + "int f(const char *s)\n{\n\treturn strstr(s,\n"
         "\t\tBLX__TEXT_A) != 0;\n}\n"),
+    "a host by its name": ("lib/workload/host/run/a.c", LICENCE + "int f(const struct s *s)\n{\n"
+                           "\treturn strcmp(s->to, s->agent->node);\n}\n"),
     "ending": ("lib/core/os/a.c", LICENCE + "void f(void)\n{\n\texit(1);\n}\n"),
     "a clock": ("lib/store/kv/path.c", LICENCE + "int f(void)\n{\n\treturn time(0);\n}\n"),
     "no licence": ("lib/core/os/a.c", "int x;\n"),

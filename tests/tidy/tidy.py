@@ -44,6 +44,10 @@ OUTSIDE = re.compile(
     r"drand48|getrandom|getentropy|getenv|setlocale)\s*\(")
 COMPARES = re.compile(r"\b(strn?cmp|strn?casecmp|strstr|strcasestr)\s*\(")
 FOR_PEOPLE = re.compile(r"\b(message|detail|cause(?!->)|BLX__TEXT_\w+)\b")
+# The code of a host, its own name, and the fields of a service that state facts about hosts.
+OF_A_HOST = ("lib/workload/host/", "lib/vm/host/")
+HOST_NAME = re.compile(r"agent(?:->|\.)node\b|\bhost\.name\b|\bblx__group_own_name\b|"
+                       r"->(?:owner|seen_node|receiver|data_accepted|data_nodes)\b")
 # The supervisor ends a process that it has forked.
 MAY_ABORT = {"lib/core/base/assert.c", "lib/ops/command/supervisor.c"}
 # To the stream that their caller passes.
@@ -325,6 +329,16 @@ def check_texts(root):
         fault(TEXTS, 1, f"{name} is used by nothing")
 
 
+def check_host_names(path, text):
+    """A later member may have the name of the host that a record is about."""
+    code = bare(text)
+    for match in COMPARES.finditer(code):
+        name = HOST_NAME.search(arguments(code, match.end()))
+        if name is not None:
+            fault(path, line_of(code, match.start()),
+                  f"{match.group(1)}() on {name.group(0)}: ask blx__host_is(), which knows the member")
+
+
 # The command at the beginning of a line or after another one, with no comment behind it.
 SLEEP = re.compile(r"^(?!.*Exec)(?:.*(?:\b(?:do|then)|\|\||&&|;))?\s*sleep\b[^#\n]*$", flags=re.M)
 
@@ -364,6 +378,8 @@ def check_file(root, path, layers):
     check_functions(path, text)
     if path.startswith(("lib/", "cli/", "daemons/")):
         check_prose(path, text)
+    if path.startswith(OF_A_HOST):
+        check_host_names(path, text)
     if path.startswith("lib/"):
         check_includes(path, text, layers)
         check_calls(path, text, layers)
