@@ -159,7 +159,11 @@ static void see_declaration(struct sim_dataset *set)
 	set->is_first = owner == NULL || before->seen != BLX_SERVICE_RUNNING ||
 			owner->number != set->writer;
 	set->is_blind = set->is_first && before->unit[0] != '\0';
-	set->may_need_operator = set->is_first;
+	/* Shared data with the stamp of the lost cluster needs an acceptance at its next start. */
+	set->may_need_operator =
+		set->is_first ||
+		(set->all->cluster->restored_ns != 0 && set->kind == BLX__DATA_SHARED &&
+			sim_dataset_find(set, owner->number)->facts.file.id != 0);
 	set->was_declared = true;
 	set->is_undeclared = false;
 }
