@@ -39,7 +39,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__data_judge', 'blx__data_next_stamp', 'blx__data_fate_of', 'blx__data_copy_is_final', 'blx__data_copy_undo',
   'blx__gates_are_confirmed']
 # Those of mutate_stories.c.
-sim_taps += ['blx__planner_may_remove', 'blx__tend_tick', 'blx__beat_report_put', 'blx__life_called',
+sim_taps += ['blx__removal_v5_admits', 'blx__tend_tick', 'blx__beat_report_put', 'blx__life_called',
   'blx__group_offer_again', 'blx__beat_hear', 'blx__calls_init', 'blx__server_on_peer_gone', 'blx__response_outcome',
   'blx__group_raise_latest', 'blx__io_remove_older', 'blx__wal_find_block_sync', 'blx__disk_tick',
   'blx__io_install_refuse', 'blx__peers_instance', 'blx__peer_hear_known', 'blx__conn_ping',

@@ -26,8 +26,8 @@ static bool is_planted(const char *story)
 
 /* ---- removals of members ---- */
 
-bool __real_blx__planner_may_remove(struct blx__shards *shards, struct blx__request *request);
-bool __wrap_blx__planner_may_remove(struct blx__shards *shards, struct blx__request *request);
+bool __real_blx__removal_v5_admits(struct blx__shards *shards, struct blx__request *request);
+bool __wrap_blx__removal_v5_admits(struct blx__shards *shards, struct blx__request *request);
 
 /* The decision misses one fact about group 1. */
 static bool may_remove_blindly(struct blx__shards *shards, struct blx__request *request)
@@ -45,20 +45,20 @@ static bool may_remove_blindly(struct blx__shards *shards, struct blx__request *
 	} else if (is_planted("remove-while-growing")) {
 		report->is_settled = true;
 	}
-	may_remove = __real_blx__planner_may_remove(shards, request);
+	may_remove = __real_blx__removal_v5_admits(shards, request);
 	*report = true_report;
 	*wanted = true_wanted;
 	return may_remove;
 }
 
-bool __wrap_blx__planner_may_remove(struct blx__shards *shards, struct blx__request *request)
+bool __wrap_blx__removal_v5_admits(struct blx__shards *shards, struct blx__request *request)
 {
 	if (is_planted("remove-while-founding") && shards->map == NULL) {
 		return true; /* although the first map is being written */
 	}
 	return sim_mutations.which == SIM_MUTATE_STORY && shards->map != NULL
 		       ? may_remove_blindly(shards, request)
-		       : __real_blx__planner_may_remove(shards, request);
+		       : __real_blx__removal_v5_admits(shards, request);
 }
 
 void __real_blx__tend_tick(struct blx__replica *replica);

@@ -16,7 +16,7 @@
 #include "store/record/service/on_node.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/cluster/zone.h"
-#include "cluster/shard/planner.h"
+#include "cluster/shard/removal_v5.h"
 
 #include <string.h>
 
@@ -120,7 +120,7 @@ static int read_member(struct blx__node *node, unsigned i)
 		uint64_t since_ns = heard_ns > track->known_ns ? heard_ns : track->known_ns;
 
 		facts->silent_ns = now_ns > since_ns ? now_ns - since_ns : 1;
-		facts->is_needed_by_group = blx__planner_needs(&node->shards, member->id);
+		facts->is_needed_by_group = blx__removal_v5_needs(&node->shards, member->id);
 		facts->has_services = !facts->is_voter && !facts->is_exempt && remove_ns != 0 &&
 				      facts->silent_ns >= remove_ns &&
 				      has_services(node, member->name);

@@ -2,16 +2,14 @@
 #include "cluster/shard/planner.h"
 
 #include "cluster/group/membership/changes.h"
-#include "cluster/group/membership/majority.h"
 #include "cluster/group/version.h"
 #include "cluster/shard/errand.h"
+#include "cluster/shard/removal_v5.h"
 #include "cluster/shard/replica.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "core/base/time.h"
 #include "store/machine/region/region.h"
 #include "store/record/cluster/zone.h"
-#include "store/request/target.h"
 
 #include <string.h>
 
@@ -20,9 +18,6 @@
 
 /* The time between two changes of leaders because of their load, in election timeouts. */
 #define WEIGH_TIMEOUTS 10
-
-/* For this long after a request to remove it, a member gets no replica. */
-#define LEAVING_NS (600 * BLX__NS_PER_S)
 
 static uint64_t now_of(const struct blx__shards *shards)
 {
@@ -96,19 +91,6 @@ static int read_zones(const struct blx__shards *shards, const struct blx__member
 	return 0;
 }
 
-static bool is_leaving(const struct blx__shards *shards, uint64_t id)
-{
-	size_t i;
-
-	for (i = 0; i < BLX__LEAVING_MAX; i++) {
-		if (shards->leaving[i].id == id &&
-			now_of(shards) - shards->leaving[i].asked_ns < LEAVING_NS) {
-			return true;
-		}
-	}
-	return false;
-}
-
 static bool has_role(const struct blx__shards *shards, const struct blx__member *member)
 {
 	return member->role == BLX__VOTER ||
@@ -122,7 +104,8 @@ static struct blx__holder_facts facts_of(
 	uint64_t heard_ns = blx__peers_heard_ns(blx__group_info(shards->system)->peers, member->id);
 	uint64_t since_ns = heard_ns > shards->leads_since_ns ? heard_ns : shards->leads_since_ns;
 	struct blx__holder_facts facts = {.id = member->id,
-		.may_hold = has_role(shards, member) && !is_leaving(shards, member->id),
+		.may_hold =
+			has_role(shards, member) && !blx__removal_v5_is_leaving(shards, member->id),
 		.is_demoted = !has_role(shards, member),
 		.is_up = blx__group_reaches(shards->system, member->id),
 		.lacks_scheduler = blx__peers_lacks_scheduler(
@@ -270,8 +253,7 @@ void blx__planner_tick(struct blx__shards *shards)
 
 /* ---- members ---------------------------------------------------------------------- */
 
-/* Returns whether the member has a replica of the group, or is to have one. */
-static bool holds(const struct blx__shards *shards, unsigned group, uint64_t id)
+bool blx__planner_holds(const struct blx__shards *shards, unsigned group, uint64_t id)
 {
 	return shards->map != NULL && blx__shard_map_has(shards->map, group) &&
 	       (blx__replicas_have(&shards->map->groups[group].wanted, id) ||
@@ -285,145 +267,17 @@ bool blx__planner_may_hold(const struct blx__shards *shards, const char *name)
 	unsigned i;
 
 	for (i = 1; member != NULL && i < BLX__GROUPS_MAX; i++) {
-		if (has_role(shards, member) || holds(shards, i, member->id)) {
+		if (has_role(shards, member) || blx__planner_holds(shards, i, member->id)) {
 			return true;
 		}
 	}
 	return false;
 }
 
-static void note_leaving(struct blx__shards *shards, uint64_t id)
-{
-	size_t at = 0;
-	size_t i;
-
-	for (i = 0; i < BLX__LEAVING_MAX && shards->leaving[at].id != id; i++) {
-		if (shards->leaving[i].id == id ||
-			shards->leaving[i].asked_ns < shards->leaving[at].asked_ns) {
-			at = i;
-		}
-	}
-	shards->is_plan_due = shards->is_plan_due || !is_leaving(shards, id);
-	shards->leaving[at].id = id;
-	shards->leaving[at].asked_ns = now_of(shards);
-}
-
-static void forget_leaving(struct blx__shards *shards, uint64_t id)
-{
-	size_t i;
-
-	for (i = 0; i < BLX__LEAVING_MAX; i++) {
-		if (shards->leaving[i].id == id) {
-			shards->leaving[i].id = 0;
-			shards->leaving[i].asked_ns = 0;
-		}
-	}
-}
-
-/* Returns whether the others that are up are a majority. The member counts as a voter, because it
- * may be promoted at any moment. One that was just removed is still connected, but not for long. */
-static bool others_suffice(
-	const struct blx__shards *shards, struct blx__replicas others, uint64_t id)
-{
-	unsigned up = 0;
-	unsigned i;
-
-	blx__replicas_remove(&others, id);
-	for (i = 0; i < others.count; i++) {
-		up += blx__group_member(shards->system, others.ids[i]) != NULL &&
-		      blx__group_reaches(shards->system, others.ids[i]);
-	}
-	return 2 * up > others.count + 1u;
-}
-
-/* If the member returns before its removal is committed, the group may still shrink to the voters
- * that the map wants. A crash can undo a pending change, so its voters prove nothing. */
-static bool works_without(const struct blx__shards *shards, unsigned group, uint64_t id)
-{
-	const struct blx__group_report *report = &shards->reports[group];
-	const struct blx__replicas *wanted = &shards->map->groups[group].wanted;
-
-	return report->leader != 0 && report->leader != id && report->is_settled &&
-	       others_suffice(shards, report->voters, id) &&
-	       (!blx__replicas_have(wanted, id) || others_suffice(shards, *wanted, id));
-}
-
-/* Returns a group that needs the member. A member that runs must have given up its replicas. One
- * that is down is not missed by a group that has a leader and a majority. is_forced: nor by one
- * that has lost its majority, and is to be recovered (offline/group_recovery.h). 0: none. */
-static unsigned group_in_need(const struct blx__shards *shards, uint64_t id, bool is_forced)
-{
-	bool runs = blx__group_reaches(shards->system, id);
-	unsigned i;
-
-	for (i = 1; shards->map != NULL && i < BLX__GROUPS_MAX; i++) {
-		const struct blx__group_report *report = &shards->reports[i];
-
-		if (is_forced && !runs && blx__shards_is_leaderless(shards, i)) {
-			continue;
-		}
-		if (holds(shards, i, id)
-				? runs || !works_without(shards, i, id)
-				: shards->map->groups[i].is_founded && report->voters.count == 0) {
-			return i;
-		}
-	}
-	return 0;
-}
-
-/* Returns whether a map is on its way that may name the member as a founder. */
-static bool is_map_coming(const struct blx__shards *shards)
+bool blx__planner_is_map_pending(const struct blx__shards *shards)
 {
 	const struct blx__item *item = blx__ledger_get(
 		blx__group_inside(shards->system).ledger, blx__ledger_key(BLX__LEDGER_MAP));
 
 	return shards->is_planning || (item != NULL && item->hash != shards->map_hash);
-}
-
-bool blx__planner_needs(const struct blx__shards *shards, uint64_t id)
-{
-	return group_in_need(shards, id, false) != 0 || is_map_coming(shards);
-}
-
-bool blx__planner_may_remove(struct blx__shards *shards, struct blx__request *request)
-{
-	struct blx__group *system = shards->system;
-	struct blx__target target = {0};
-	const char *name = target.name;
-	uint64_t id;
-	unsigned group;
-
-	(void)blx__target_decode(request->body, request->body_len, &target);
-	id = blx__group_member_id(system, name);
-	group = id != 0 && id != blx__group_own_id(system)
-			? group_in_need(shards, id, target.is_forced)
-			: 0;
-	if (group == 0 && is_map_coming(shards)) {
-		blx__group_defer(system, request);
-		return false;
-	}
-	if (group == 0) {
-		return true;
-	}
-	if (shards->reports[group].leader != 0 && !blx__majority_admits(system, request)) {
-		forget_leaving(shards, id); /* no replica moves for a removal that is refused */
-		return false;
-	}
-	note_leaving(shards, id);
-	if (blx__request_left_ms(request) > request->timeout_ms / 8) {
-		blx__group_defer(system, request);
-	} else if (shards->reports[group].leader == 0) {
-		forget_leaving(shards, id); /* the answer asks for its start, so it stays */
-		blx__request_fail(request, BLX_ENOQUORUM,
-			"group %u has no leader, and may need %s for a majority; start its members "
-			"first, or, if they are lost, add --force and see \"blixard recover "
-			"--help\"",
-			group, name);
-	} else {
-		blx__request_fail(request, BLX_ECHANGING,
-			"%s still has a replica of group %u, which is moving to another member; "
-			"repeat the removal when it has moved",
-			name, group);
-	}
-	return false;
 }

@@ -26,11 +26,10 @@ struct blx__planner_facts *blx__planner_facts(struct blx__shards *shards);
 /* Returns whether the member with that name may hold replicas, or still does. */
 bool blx__planner_may_hold(const struct blx__shards *shards, const char *name);
 
-/* Returns whether a group cannot do without the member now. Leader only. */
-bool blx__planner_needs(const struct blx__shards *shards, uint64_t id);
+/* Returns whether the member has a replica of the group, or is to have one. */
+bool blx__planner_holds(const struct blx__shards *shards, unsigned group, uint64_t id);
 
-/* Call at the leader for a request to remove a member. Returns whether the groups can do without
- * it. Otherwise the request waits while its replicas move away, or has failed. */
-bool blx__planner_may_remove(struct blx__shards *shards, struct blx__request *request);
+/* Returns whether this leader's log may have a newer map than shards->map. */
+bool blx__planner_is_map_pending(const struct blx__shards *shards);
 
 #endif
