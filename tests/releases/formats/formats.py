@@ -90,6 +90,11 @@ def is_widened(old, new):
         sign * number_of(new, key) >= sign * number_of(old, key) for key, sign in LIMITS.items())
 
 
+def has_more_verbs(subject, old, new):
+    """The last enumerator of a list of verbs only counts them."""
+    return subject.endswith("_VERBS") and int(new[0]) > int(old[0])
+
+
 def is_gated_by_table(subject, released):
     """Whether the addition must name its version. A field of a new record or object needs none of its own."""
     kind, name = subject.split()
@@ -105,7 +110,7 @@ def differences(released, today):
         new = today.get(subject)
         if new is None:
             yield f"removed: {subject}"
-        elif new != old and not (is_next_open and is_widened(old, new)):
+        elif new != old and not (is_next_open and (is_widened(old, new) or has_more_verbs(subject, old, new))):
             yield f"changed: {subject}{SEPARATOR}{' '.join(new)}, which was {' '.join(old)}"
     for subject in sorted(today.keys() - released.keys()):
         if not is_next_open or (is_gated_by_table(subject, released) and number_of(today[subject], "since") <= closed):
@@ -128,6 +133,7 @@ def misjudged(released):
             ({"item entry.63": [new]}, True),
             ({"operation 255": ["planted"]}, True),
             ({"number BLX__TXN_PUT": ["255"]}, False),
+            ({"number BLX__VERBS": ["255"]}, True), ({"number BLX__VERBS": ["1"]}, False),
             ({node: wider}, True), ({node: narrower}, False), ({node: None}, False)):
         for version, is_allowed in ((closed, False), (closed + 1, is_allowed_in_next)):
             if any(differences(released, released | change | {VERSION: [f"max={version}"]})) == is_allowed:
