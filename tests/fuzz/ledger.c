@@ -68,6 +68,9 @@ static void map_put(const struct blx__ledger_command *command, struct blx__buf *
 		map->count = command->version % 2;
 		map->shards[0].prefix = prefix;
 		blx__replicas_add(&map->groups[1].wanted, 1);
+		map->groups[1].wanted_since = command->run;
+		map->leavers_count = command->run / 2;
+		map->leavers[0] = (struct blx__leaver){command->revision, FUZZ_TIME_MS};
 		map->move = command->move;
 		map->move.id *= command->move.to == 1;
 		blx__shard_map_put(buf, map);

@@ -4,6 +4,7 @@
 #include "cluster/group/version.h"
 #include "core/base/assert.h"
 #include "core/base/codec.h"
+#include "core/base/format.h"
 #include "store/machine/command.h"
 #include "sim/world/memory.h"
 #include "meddler.h"
@@ -24,6 +25,7 @@
 
 struct sim_admin_call {
 	bool was_written_off; /* the target, by an earlier removal that may have been applied */
+	uint64_t released_id; /* as in struct sim_member, if the removal succeeds */
 	struct blx__request request;
 	struct blx__buf body;
 	struct sim_admin *admin;
@@ -251,6 +253,7 @@ static void on_after(struct sim_event *event)
 		sim_member_end(target, SIM_END_KILL);
 		target->state = SIM_MEMBER_GONE;
 		target->removed = true;
+		target->released_id = call->released_id;
 		sim_manager_end_shared(&target->manager);
 	}
 	call_end(admin);
@@ -348,6 +351,9 @@ bool sim_admin_ask(
 
 		blx__buf_append(
 			&call->body, target->name, blx__target_len(target->name, is_forced));
+		if (!is_forced && blx__group_version(via->node->group) >= BLX__FORMAT_RETIRING) {
+			call->released_id = blx__group_member_id(via->node->group, target->name);
+		}
 	}
 	admin->call = call;
 	submit(call, via);

@@ -308,7 +308,7 @@ static void see_verb(
 {
 	static const char *const names[BLX__VERBS] = {"NOTHING", "MAP", "LIMIT", "PREPARE",
 		"DECIDE", "ASK", "FINISH", "FORGET", "CLOSE", "OPEN", "BEGIN", "IMPORT", "ARRIVE",
-		"FREEZE", "RELEASE", "PURGE"};
+		"FREEZE", "RELEASE", "PURGE", "REGION", "FLOOR"};
 	struct blx__ledger_command command;
 	struct blx__ruling ruling = {.verdict = BLX__VERDICT_ABORT};
 

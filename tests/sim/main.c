@@ -520,7 +520,7 @@ int main(int argc, char **argv)
 	}
 	sim_memory_install();
 	if (wanted.story != NULL) {
-		return sim_story_run(wanted.story, wanted.update, wanted.trace);
+		return sim_story_run(wanted.story, wanted.update, wanted.trace, wanted.upgrade);
 	}
 	return wanted.trace ? run_traced(&wanted) : run_many(&wanted);
 }

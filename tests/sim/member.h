@@ -36,6 +36,7 @@ struct sim_member {
 	unsigned incarnation;
 	unsigned met;           /* bits: who of the founders remembers its data directory */
 	bool removed;           /* by an operator: another may join under its name */
+	uint64_t released_id;   /* at that removal, if every group had to give it up; else 0 */
 	bool ghost;             /* made anew under the identity of one whose disk was lost */
 	bool hurt;              /* its disk has been at fault: it may stop by itself */
 	bool newer;             /* this run is of a later version, formats.h */

@@ -10,6 +10,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__peers_trust', 'blx__peer_is_proved', 'blx__conn_heard_ns', 'blx__io_believes',
   'blx__disk_memory', 'blx__record_decode', 'blx__plan_pilot',
   'blx__beat_poll', 'blx__errand_command', 'blx__ledger_put', 'blx__ledger_is_locked', 'blx__decision_for',
+  'blx__group_has_released',
   'blx__holdings_custody', 'blx__callers_merge', 'blx__machine_change', 'blx__commit_has_order',
   'blx__io_on_frame', 'blx__agent_take_epoch', 'blx__scene_has_lapsed', 'blx__catalog_slot', 'blx__use_key_is',
   'blx__history_create', 'blx__history_next', 'blx__region_check_write', 'blx__fork_fate', 'blx__cargo_get',
@@ -40,6 +41,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__gates_are_confirmed']
 # Those of mutate_stories.c.
 sim_taps += ['blx__removal_v5_admits', 'blx__tend_tick', 'blx__beat_report_put', 'blx__life_called',
+  'blx__group_ack_update',
   'blx__group_offer_again', 'blx__beat_hear', 'blx__calls_init', 'blx__server_on_peer_gone', 'blx__response_outcome',
   'blx__group_raise_latest', 'blx__io_remove_older', 'blx__wal_find_block_sync', 'blx__disk_tick',
   'blx__io_install_refuse', 'blx__peers_instance', 'blx__peer_hear_known', 'blx__conn_ping',
@@ -381,6 +383,7 @@ if plain
       'no-freeze': ['two groups', '1..1000', '--groups'],
       'lost-sessions': ['exactly once', '34..1000', '--groups'],
       'no-resolver': ['old lock', '7..1000', '--groups'],
+      'one-phase': ['has left the cluster', '1..300', '--groups', '--faults=members,partition,kill'],
       'dead-home': ['takes no write', '1..1000', '--groups'],
       'home-last': ['starved', '8..300', '--groups', '--faults=none', '--chaos-ms=500'],
       'torn-start': ['skips a change', '61..3000', '--groups'],
@@ -427,13 +430,14 @@ foreach name : ['partition', 'paused-leader', 'killed-leader', 'restarted-all', 
   'remove-while-shrinking', 'remove-undone-by-crash', 'absent-founder', 'replaced-founder', 'offer-before-open',
   'rebuilt-idle-group', 'answer-to-former-run', 'retry-refused', 'one-time', 'unrecorded-snapshots',
   'same-snapshot-name', 'start-with-full-log', 'space-after-join', 'lost-disk-joiner', 'dead-connection',
-  'watch-below-floor', 'space-returns', 'two-snapshot-files']
+  'watch-below-floor', 'space-returns', 'two-snapshot-files',
+  'leave-absent', 'leave-by-autopilot', 'leave-crashes', 'leave-given-up', 'leave-old-map', 'leave-overlapping',
+  'leave-uncommitted', 'leave-without-quorum']
   test('sim-story-' + name, blixard_sim, args: ['--story', files('stories/' + name + '.story')],
     suite: 'sim')
 endforeach
 # These stories must fail without the rule that they test, so none stops reaching its case unnoticed.
-foreach name : ['remove-needed-voter', 'remove-while-founding', 'remove-while-growing', 'remove-while-promoting',
-  'remove-while-shrinking', 'remove-undone-by-crash', 'replaced-founder', 'offer-before-open', 'rebuilt-idle-group',
+foreach name : ['leave-old-map', 'leave-uncommitted', 'replaced-founder', 'offer-before-open', 'rebuilt-idle-group',
   'answer-to-former-run', 'retry-refused', 'one-time', 'unrecorded-snapshots', 'start-with-full-log',
   'space-after-join', 'endless-install', 'lost-disk', 'lost-disk-joiner', 'dead-connection', 'spreading-watch',
   'watch-below-floor', 'space-returns', 'two-snapshot-files', 'same-snapshot-name']
@@ -441,6 +445,16 @@ foreach name : ['remove-needed-voter', 'remove-while-founding', 'remove-while-gr
     args: ['--mutate', 'story:' + name, '--story', files('stories/' + name + '.story')],
     suite: 'sim', should_fail: true)
 endforeach
+# Below cluster version 6, a removal has other rules.
+foreach name : ['remove-needed-voter', 'remove-while-founding', 'remove-while-growing', 'remove-while-promoting',
+  'remove-while-shrinking', 'remove-undone-by-crash']
+  args = ['--upgrade', '--story', files('stories/' + name + '.story')]
+  test('sim-story-' + name + '-v5', blixard_sim, args: args, suite: 'sim')
+  test('sim-finds-story-' + name, blixard_sim, args: ['--mutate', 'story:' + name] + args,
+    suite: 'sim', should_fail: true)
+endforeach
+test('sim-story-leave-after-upgrade', blixard_sim,
+  args: ['--upgrade', '--story', files('stories/leave-after-upgrade.story')], suite: 'sim')
 test('sim-finds-empty-voter', blixard_sim,
   args: ['--mutate', 'cure:17', '--story', files('stories/absent-founder.story')],
   suite: 'sim', should_fail: true)

@@ -56,6 +56,7 @@ enum sim_mutation {
 	SIM_MUTATE_NO_FREEZE,      /* the source of a move takes writes until the release */
 	SIM_MUTATE_LOST_SESSIONS,  /* slots move without the sessions */
 	SIM_MUTATE_NO_RESOLVER,    /* leaders do not ask about old parts */
+	SIM_MUTATE_ONE_PHASE,      /* a member is removed as soon as the map does not want it */
 	SIM_MUTATE_ANY_LEADER,     /* members believe the messages of raft of a learner */
 	SIM_MUTATE_STREAM_GAP,     /* a source leaves a transaction out of its feed */
 	SIM_MUTATE_OLD_EPOCH,      /* a cluster takes writes although it knows a higher epoch */

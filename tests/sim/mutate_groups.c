@@ -16,6 +16,28 @@
 
 /* ---- taps ---- */
 
+/* A deposed leader may have old voters. It then lacks an entry that another member has applied. */
+static void check_voters(struct sim_cluster *cluster, const struct blx__replica *leader)
+{
+	const struct blx__members *members = blx__group_members(leader->group);
+
+	if (blx__raft_committed(blx__group_raft(leader->group)) <
+		cluster->checks.logs[leader->number].last_index) {
+		return;
+	}
+	for (unsigned i = 0; i < cluster->count; i++) {
+		const struct sim_member *host = &cluster->members[i];
+		const struct blx__member *member =
+			host->removed ? blx__members_find(members, host->released_id) : NULL;
+
+		if (member != NULL && member->role == BLX__VOTER) {
+			sim_fail(cluster->world,
+				"removal: %s has left the cluster, and votes in group %u",
+				host->name, leader->number);
+		}
+	}
+}
+
 void __real_blx__beat_poll(struct blx__replica *replica);
 void __wrap_blx__beat_poll(struct blx__replica *replica);
 
@@ -23,9 +45,11 @@ void __wrap_blx__beat_poll(struct blx__replica *replica)
 {
 	struct sim_groups *groups = sim_taps_cluster()->groups;
 
-	if (groups != NULL && !blx__group_is_system(replica->group) &&
-		blx__group_is_leader(replica->group)) {
-		sim_groups_see_leader(groups, replica);
+	if (!blx__group_is_system(replica->group) && blx__group_is_leader(replica->group)) {
+		check_voters(sim_taps_cluster(), replica);
+		if (groups != NULL) {
+			sim_groups_see_leader(groups, replica);
+		}
 	}
 	__real_blx__beat_poll(replica);
 }
@@ -75,6 +99,21 @@ int __wrap_blx__machine_change(struct blx__machine *machine, const struct blx__t
 		sim_groups_see_accounts(sim_taps_cluster()->groups, machine);
 	}
 	return rv;
+}
+
+/* ---- removals ---- */
+
+bool __real_blx__group_has_released(
+	const struct blx__map_group *group, const struct blx__group_ack *ack, uint64_t id);
+bool __wrap_blx__group_has_released(
+	const struct blx__map_group *group, const struct blx__group_ack *ack, uint64_t id);
+
+bool __wrap_blx__group_has_released(
+	const struct blx__map_group *group, const struct blx__group_ack *ack, uint64_t id)
+{
+	return sim_mutations.which == SIM_MUTATE_ONE_PHASE
+		       ? !blx__replicas_have(&group->wanted, id)
+		       : __real_blx__group_has_released(group, ack, id);
 }
 
 /* ---- commits ---- */

@@ -64,9 +64,20 @@ bool __wrap_blx__removal_v5_admits(struct blx__shards *shards, struct blx__reque
 void __real_blx__tend_tick(struct blx__replica *replica);
 void __wrap_blx__tend_tick(struct blx__replica *replica);
 
-/* A leader does not report a pending promotion. */
+/* A leader ignores the group's floor, or does not report a pending promotion. */
 void __wrap_blx__tend_tick(struct blx__replica *replica)
 {
+	struct blx__shard_map *map = replica->shards->map;
+
+	if (is_planted("leave-old-map") && map != NULL) {
+		uint64_t version = map->version;
+		uint64_t floor = blx__group_inside(replica->group).holdings->map_floor;
+
+		map->version = floor > version ? floor : version;
+		__real_blx__tend_tick(replica);
+		map->version = version;
+		return;
+	}
 	__real_blx__tend_tick(replica);
 	if (is_planted("remove-while-promoting")) {
 		replica->tend.promotee = 0;
@@ -88,6 +99,21 @@ void __wrap_blx__beat_report_put(
 		sent.others.count = 0;
 	}
 	__real_blx__beat_report_put(buf, group, &sent);
+}
+
+void __real_blx__group_ack_update(
+	struct blx__group_ack *ack, const struct blx__group_report *report);
+void __wrap_blx__group_ack_update(
+	struct blx__group_ack *ack, const struct blx__group_report *report);
+
+/* Voters that are not committed count as acknowledged. */
+void __wrap_blx__group_ack_update(
+	struct blx__group_ack *ack, const struct blx__group_report *report)
+{
+	struct blx__group_report taken = *report;
+
+	taken.is_settled = taken.is_settled || is_planted("leave-uncommitted");
+	__real_blx__group_ack_update(ack, &taken);
 }
 
 /* ---- replicas that open late ---- */

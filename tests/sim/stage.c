@@ -43,6 +43,7 @@ struct sim_stage_call {
 	int outcome;
 	uint32_t value;
 	int margin;
+	char leaving[400]; /* from a status of the shards */
 };
 
 /* Until it is so, or for too long. */
@@ -98,6 +99,9 @@ static void on_done(struct blx__request *request, const struct blx__response *re
 		call->value = names_leader(call->stage, response);
 		call->margin = margin_of(response);
 	}
+	if (response->code == 0 && request->op == BLX__OP_SHARDS) {
+		sim_stage_describe_leaving(response, call->leaving, sizeof call->leaving);
+	}
 }
 
 static bool is_answered(struct sim_stage *stage, struct sim_member *member)
@@ -151,6 +155,9 @@ static bool tell_result(struct sim_stage *stage)
 	}
 	if (call->code == 0 && call->request.op == BLX__OP_HEALTH) {
 		return answer(stage, "as %s sees it", call->value != 0 ? "the leader" : "another");
+	}
+	if (call->code == 0 && call->request.op == BLX__OP_SHARDS) {
+		return answer(stage, "%s", call->leaving[0] != '\0' ? call->leaving : "nobody");
 	}
 	return answer(stage, "%s%s", call->code == 0 ? "ok" : blx_strerror(call->code),
 		call->outcome == BLX_OUTCOME_UNKNOWN       ? ", may have been done"
@@ -394,6 +401,17 @@ static bool do_demote(struct sim_stage *stage, char **words)
 static bool do_remove(struct sim_stage *stage, char **words)
 {
 	return admin(stage, BLX__OP_REMOVE, words);
+}
+
+/* force TARGET VIA: removes the member, even if that gives up a group */
+static bool do_force(struct sim_stage *stage, char **words)
+{
+	bool ok;
+
+	stage->admin.gives_up_groups = true;
+	ok = admin(stage, BLX__OP_REMOVE, words);
+	stage->admin.gives_up_groups = false;
+	return ok;
 }
 
 static bool is_leader(struct sim_stage *stage, struct sim_member *member)
@@ -683,6 +701,19 @@ static bool do_group(struct sim_stage *stage, char **words)
 	       sim_stage_query_group(stage, words[1], member, (unsigned)atoi(words[3]));
 }
 
+/* leaving MEMBER: what its status of the shards says about members that leave */
+static bool do_leaving(struct sim_stage *stage, char **words)
+{
+	struct sim_member *member = member_of(stage, words[1]);
+	struct blx__buf body = {0};
+
+	if (!is_there(stage, member)) {
+		return false;
+	}
+	blx__fresh_put(&body, &(struct blx__fresh){0});
+	return ask_and_wait(stage, member, BLX__OP_SHARDS, &body);
+}
+
 /* timeout MEMBER: its election timeout */
 static bool do_timeout(struct sim_stage *stage, char **words)
 {
@@ -745,7 +776,7 @@ static const struct sim_stage_verb verbs[] = {{"run", 2, do_run}, {"log", 2, do_
 	{"margin", 2, do_margin}, {"roomy", 1, do_roomy}, {"both", 4, do_both},
 	{"decisions", 2, do_decisions}, {"health", 2, do_health}, {"step", 4, do_step},
 	{"timeout", 2, do_timeout}, {"group", 4, do_group}, {"result", 1, do_result},
-	{"watch", 4, do_watch}, {0}};
+	{"watch", 4, do_watch}, {"force", 3, do_force}, {"leaving", 2, do_leaving}, {0}};
 
 static bool dispatch(struct sim_stage *stage, char **words, size_t count)
 {
@@ -813,13 +844,14 @@ static void on_end(struct sim_member *member, void *data)
 	call_end(&stage->pending, member);
 }
 
-bool sim_stage_create(
-	struct sim_stage *stage, unsigned members, bool leases, bool has_failover_time)
+bool sim_stage_create(struct sim_stage *stage, unsigned members, bool leases,
+	bool has_failover_time, bool upgrade)
 {
 	*stage = (struct sim_stage){.session = 0x5e55,
 		.plan = {.seed = 1,
 			.members = members,
 			.leases = leases,
+			.upgrade = upgrade,
 			.has_failover_time = has_failover_time,
 			.election_ms = 300,
 			.heartbeat_ms = 60,

@@ -28,9 +28,9 @@ struct sim_stage {
 	size_t answer_size;
 };
 
-/* False: it cannot be founded, and the world says why. has_failover_time: as in the plan. */
-bool sim_stage_create(
-	struct sim_stage *stage, unsigned members, bool leases, bool has_failover_time);
+/* False: it cannot be founded, and the world says why. The last two: as in the plan. */
+bool sim_stage_create(struct sim_stage *stage, unsigned members, bool leases,
+	bool has_failover_time, bool upgrade);
 void sim_stage_finish(struct sim_stage *stage);
 
 /* Does one line, "verb argument ...". False: it is not understood, or what it waits for

@@ -9,6 +9,7 @@
 #include "store/machine/shard/ledger.h"
 
 #include <inttypes.h>
+#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -58,6 +59,25 @@ void sim_stage_describe_replica(
 		self != NULL && self->role == BLX__VOTER ? "voter" : "learner",
 		blx__group_is_asleep(group) ? "asleep" : "awake",
 		blx__raft_last(blx__group_raft(group)) - blx__raft_applied(blx__group_raft(group)));
+}
+
+void sim_stage_describe_leaving(const struct blx__response *status, char *ret_text, size_t size)
+{
+	json_t *root = json_loadb((const char *)status->body, status->body_len, 0, NULL);
+	const json_t *warning;
+	size_t i;
+
+	ret_text[0] = '\0';
+	json_array_foreach(json_object_get(root, "warnings"), i, warning)
+	{
+		size_t len = strlen(ret_text);
+
+		if (strcmp(json_string_value(json_object_get(warning, "reason")), "leaving") == 0) {
+			(void)snprintf(ret_text + len, size - len, "%s%s", len > 0 ? ". " : "",
+				json_string_value(json_object_get(warning, "text")));
+		}
+	}
+	json_decref(root);
 }
 
 unsigned sim_stage_count_decisions(const struct sim_member *member)
@@ -121,6 +141,10 @@ bool sim_stage_query_group(struct sim_stage *stage, const char *query,
 	replica = blx__shards_replica(shards, number);
 	if (strcmp(query, "wanted") == 0) {
 		set = shards->map != NULL ? shards->map->groups[number].wanted : set;
+	} else if (strcmp(query, "leavers") == 0) {
+		for (unsigned i = 0; shards->map != NULL && i < shards->map->leavers_count; i++) {
+			blx__replicas_add(&set, shards->map->leavers[i].id);
+		}
 	} else if (strcmp(query, "reported") == 0) {
 		set = shards->reports[number].voters;
 	} else if (strcmp(query, "voters") == 0) {

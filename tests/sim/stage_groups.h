@@ -15,9 +15,13 @@ void sim_stage_describe_replica(
 	const struct sim_member *member, unsigned number, char *ret_text, size_t size);
 
 /* Answers with the members that this member knows as the group's "voters" or "leader" by its
- * replica, as "wanted" by its map, or as "reported" by the leader. False: no such query. */
+ * replica, as "wanted" by its map, or as "reported" by the leader. "leavers" are those of
+ * the map, for any group. False: no such query. */
 bool sim_stage_query_group(struct sim_stage *stage, const char *query,
 	const struct sim_member *member, unsigned number);
+
+/* Joins the texts of the warnings "leaving" in a status of the shards. */
+void sim_stage_describe_leaving(const struct blx__response *status, char *ret_text, size_t size);
 
 /* Counts the decisions on transactions over groups, in all replicas of the member. */
 unsigned sim_stage_count_decisions(const struct sim_member *member);

@@ -17,6 +17,7 @@ static struct {
 	FILE *read;              /* what the file is */
 	FILE *told;              /* what the file would be if all were as it is */
 	FILE *trace;             /* NULL: none */
+	bool is_old;
 } story;
 
 static void on_log(int level, const char *component, const char *message, void *data)
@@ -36,7 +37,7 @@ static void run_command(char *line)
 		ok = strncmp(line, "members ", 8) == 0 &&
 		     sim_stage_create(story.stage, (unsigned)atoi(line + 8),
 			     strstr(line, " leases") != NULL,
-			     strstr(line, " failover.time") != NULL);
+			     strstr(line, " failover.time") != NULL, story.is_old);
 		story.stage->world.story = story.trace;
 	} else {
 		sim_tell(&story.stage->world, ">", "%s", line);
@@ -104,13 +105,14 @@ static int compare(const char *path, bool update, const char *should, const char
 	return 1;
 }
 
-int sim_story_run(const char *path, bool update, bool trace)
+int sim_story_run(const char *path, bool update, bool trace, bool is_old)
 {
 	char *should = NULL;
 	char *is = NULL;
 	size_t lens[2];
 	int rv;
 
+	story.is_old = is_old;
 	story.read = open_memstream(&should, &lens[0]);
 	story.told = open_memstream(&is, &lens[1]);
 	if (story.read == NULL || story.told == NULL) {

@@ -9,7 +9,8 @@
 #include <stdbool.h>
 
 /* 0: it told what it should; 1: not; 2: it cannot be read. Update: writes what it tells
- * into the file. trace: prints each command, the events and the members' logs. */
-int sim_story_run(const char *path, bool update, bool trace);
+ * into the file. trace: prints each command, the events and the members' logs.
+ * is_old: the members support only cluster version 5. */
+int sim_story_run(const char *path, bool update, bool trace, bool is_old);
 
 #endif

@@ -11,7 +11,7 @@ void blx__group_read(struct blx__group *group, struct blx__request *request)
 
 void blx__group_change(struct blx__group *system, struct blx__request *request)
 {
-	if (blx__majority_admits(system, request)) {
+	if (blx__majority_check(system, request) == BLX__MAJORITY_ADMITS) {
 		blx__changes_add(&system->changes, request);
 	}
 }

@@ -11,7 +11,7 @@
 #include "cluster/member/saves.h"
 #include "cluster/serve/forward.h"
 #include "cluster/serve/permit.h"
-#include "cluster/shard/removal_v5.h"
+#include "cluster/shard/removal.h"
 #include "cluster/shard/route.h"
 #include "cluster/shard/status.h"
 #include "core/base/assert.h"
@@ -74,7 +74,7 @@ static void lead_change(struct blx__node *node, struct blx__request *request)
 
 static void lead_removal(struct blx__node *node, struct blx__request *request)
 {
-	if (blx__removal_v5_admits(&node->shards, request)) {
+	if (blx__removal_admits(&node->shards, request)) {
 		lead_change(node, request);
 	}
 }

@@ -16,7 +16,7 @@
 #include "store/record/service/on_node.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/cluster/zone.h"
-#include "cluster/shard/removal_v5.h"
+#include "cluster/shard/removal.h"
 
 #include <string.h>
 
@@ -120,7 +120,7 @@ static int read_member(struct blx__node *node, unsigned i)
 		uint64_t since_ns = heard_ns > track->known_ns ? heard_ns : track->known_ns;
 
 		facts->silent_ns = now_ns > since_ns ? now_ns - since_ns : 1;
-		facts->is_needed_by_group = blx__removal_v5_needs(&node->shards, member->id);
+		facts->is_needed_by_group = blx__removal_is_blocked(&node->shards, member->id);
 		facts->has_services = !facts->is_voter && !facts->is_exempt && remove_ns != 0 &&
 				      facts->silent_ns >= remove_ns &&
 				      has_services(node, member->name);
@@ -140,10 +140,14 @@ static struct blx__pilot_settings settings_of(const struct blx__tree *tree)
 
 /* ---- acting ------------------------------------------------------------------------- */
 
-static void act(struct blx__group *group, enum blx__pilot_verdict verdict, unsigned i)
+static void act(struct blx__node *node, enum blx__pilot_verdict verdict, unsigned i)
 {
+	struct blx__group *group = node->group;
 	struct blx__member member = blx__group_members(group)->list[i]; /* raft changes the list */
 
+	if (verdict == BLX__PILOT_REMOVE && !blx__removal_prepare(&node->shards, member.id)) {
+		return;
+	}
 	blx__changes_make(group,
 		verdict == BLX__PILOT_PROMOTE  ? BLX__CHANGE_PROMOTE
 		: verdict == BLX__PILOT_DEMOTE ? BLX__CHANGE_DEMOTE
@@ -178,7 +182,7 @@ static void look(struct blx__node *node)
 	pilot->facts.count = pilot->count;
 	chosen = blx__plan_pilot(&pilot->facts, pilot->verdicts);
 	if (chosen >= 0) {
-		act(group, pilot->verdicts[chosen], (unsigned)chosen);
+		act(node, pilot->verdicts[chosen], (unsigned)chosen);
 	}
 }
 

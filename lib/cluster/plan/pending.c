@@ -161,6 +161,23 @@ static void look_at_member(const struct look *look, const struct blx__holder_fac
 	}
 }
 
+/* Names a group without a leader if there is one, because that needs the operator. */
+static void look_at_leaver(const struct look *look, uint64_t id)
+{
+	const struct blx__group_report *reports = look->facts->groups.reports;
+	struct blx__pending pending = {.reason = BLX__PENDING_LEAVING, .member = id};
+
+	for (unsigned i = 1; i < BLX__GROUPS_MAX; i++) {
+		if (blx__group_has_released(&look->map->groups[i], &look->facts->acks[i], id)) {
+			continue;
+		}
+		if (pending.count++ == 0 || reports[i].leader == 0) {
+			pending.group = i;
+		}
+	}
+	tell(look, pending);
+}
+
 void blx__plan_pending(const struct blx__shards_facts *facts, const struct blx__shard_map *map,
 	blx__pending_cb *cb, void *data)
 {
@@ -188,6 +205,11 @@ void blx__plan_pending(const struct blx__shards_facts *facts, const struct blx__
 		tell(&look, few);
 	}
 	for (i = 0; i < facts->groups.members_count; i++) {
-		look_at_member(&look, &facts->groups.members[i]);
+		const struct blx__holder_facts *member = &facts->groups.members[i];
+
+		look_at_member(&look, member);
+		if (blx__shard_map_leaver(map, member->id) != NULL && facts->acks != NULL) {
+			look_at_leaver(&look, member->id);
+		}
 	}
 }

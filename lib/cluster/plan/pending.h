@@ -17,9 +17,11 @@ enum blx__pending_reason {
 	BLX__PENDING_PURGING,      /* group */
 	/* group: its voters are changing, or are about to. With member: that voter is refilling. */
 	BLX__PENDING_REPLICAS,
-	/* The others are warnings: the cluster does nothing about them now. */
+	/* The others are warnings: the rules are met in spite of them. */
 	BLX__PENDING_FEW_REPLICAS, /* count: groups with fewer than groups.replicas */
-	BLX__PENDING_MEMBER_DOWN   /* member, count: groups in which it votes */
+	BLX__PENDING_MEMBER_DOWN,  /* member, count: groups in which it votes */
+	/* member, count: groups that have not released it, group: one of them, or 0 */
+	BLX__PENDING_LEAVING
 };
 
 /* The reason names the fields that are set. The pointers are borrowed from facts and map. */

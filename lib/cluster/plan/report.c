@@ -3,12 +3,13 @@
 
 #include <string.h>
 
-enum { ASLEEP = 1, SETTLED = 2, PURGING = 4 };
+enum { ASLEEP = 1, SETTLED = 2, PURGING = 4, HAS_FLOOR = 8 };
 
 void blx__group_report_put(struct blx__buf *buf, const struct blx__group_report *report)
 {
 	blx__put_u8(buf, (report->is_asleep ? ASLEEP : 0) | (report->is_settled ? SETTLED : 0) |
-				 (report->is_purging ? PURGING : 0));
+				 (report->is_purging ? PURGING : 0) |
+				 (report->map_floor != 0 ? HAS_FLOOR : 0));
 	blx__put_varint(buf, report->term);
 	blx__put_varint(buf, report->commit);
 	blx__put_varint(buf, report->revision);
@@ -20,6 +21,9 @@ void blx__group_report_put(struct blx__buf *buf, const struct blx__group_report 
 	blx__put_varint(buf, report->locks);
 	blx__replicas_put(buf, &report->voters);
 	blx__replicas_put(buf, &report->others);
+	if (report->map_floor != 0) {
+		blx__put_varint(buf, report->map_floor);
+	}
 }
 
 /* Sums of these over all groups must not overflow. */
@@ -49,6 +53,7 @@ struct blx__group_report blx__group_report_get(struct blx__reader *reader)
 	report.locks = amount_get(reader);
 	report.voters = blx__replicas_get(reader);
 	report.others = blx__replicas_get(reader);
+	report.map_floor = (flags & HAS_FLOOR) != 0 ? blx__get_varint(reader) : 0;
 	return report;
 }
 
@@ -57,9 +62,9 @@ bool blx__group_report_equal(const struct blx__group_report *a, const struct blx
 	return a->leader == b->leader && a->term == b->term && a->commit == b->commit &&
 	       a->revision == b->revision && a->keys == b->keys && a->bytes == b->bytes &&
 	       a->load == b->load && a->done == b->done && a->prepared == b->prepared &&
-	       a->locks == b->locks && a->is_asleep == b->is_asleep &&
-	       a->is_settled == b->is_settled && a->is_purging == b->is_purging &&
-	       blx__replicas_equal(&a->voters, &b->voters) &&
+	       a->locks == b->locks && a->map_floor == b->map_floor &&
+	       a->is_asleep == b->is_asleep && a->is_settled == b->is_settled &&
+	       a->is_purging == b->is_purging && blx__replicas_equal(&a->voters, &b->voters) &&
 	       blx__replicas_equal(&a->others, &b->others);
 }
 

@@ -12,9 +12,10 @@ struct blx__group_report {
 	uint64_t revision;
 	uint64_t keys;
 	uint64_t bytes;
-	uint64_t load;     /* commands a second */
-	uint64_t done;     /* as in struct blx__holdings */
-	uint64_t prepared; /* parts of transactions over groups */
+	uint64_t load;      /* commands a second */
+	uint64_t done;      /* as in struct blx__holdings */
+	uint64_t map_floor; /* likewise */
+	uint64_t prepared;  /* parts of transactions over groups */
 	uint64_t locks;
 	bool is_purging; /* it has keys that it does not hold */
 	bool is_asleep;

@@ -151,12 +151,59 @@ static void found_groups(const struct blx__shards_facts *facts, struct blx__shar
 	}
 }
 
+/* ---- members that leave ---------------------------------------------------------- */
+
+static bool is_member(const struct blx__groups_facts *facts, uint64_t id)
+{
+	for (unsigned i = 0; i < facts->members_count; i++) {
+		if (facts->members[i].id == id) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Drops the members that were removed, and those whose removal was given up. */
+static void drop_leavers(const struct blx__shards_facts *facts, struct blx__shard_map *map)
+{
+	for (unsigned i = map->leavers_count; i-- > 0;) {
+		const struct blx__leaver *leaver = &map->leavers[i];
+
+		if (!is_member(&facts->groups, leaver->id) || leaver->until_ms <= facts->now_ms) {
+			blx__leaving_end(map, leaver->id);
+		}
+	}
+}
+
+/* A group that is new, or from before cluster version 6, counts as changed. */
+static void plan_groups(const struct blx__shards_facts *facts, struct blx__shard_map *map)
+{
+	struct blx__replicas before[BLX__GROUPS_MAX];
+
+	for (unsigned i = 1; i < BLX__GROUPS_MAX; i++) {
+		before[i] = map->groups[i].wanted;
+	}
+	blx__plan_groups(&facts->groups, map);
+	for (unsigned i = 1; facts->acks != NULL && i < BLX__GROUPS_MAX; i++) {
+		struct blx__map_group *group = &map->groups[i];
+
+		if (blx__shard_map_has(map, i) &&
+			(group->wanted_since == 0 ||
+				!blx__replicas_equal(&before[i], &group->wanted))) {
+			group->wanted_since = map->version;
+		}
+	}
+}
+
+/* ---- the whole ------------------------------------------------------------------ */
+
 void blx__plan_shards(const struct blx__shards_facts *facts, struct blx__shard_map *map)
 {
 	unsigned known;
 	unsigned i;
 
 	map->version++;
+	drop_leavers(facts, map);
 	end_move(facts, map);
 	drop_prefixes(facts, map);
 	known = map->count;
@@ -169,7 +216,7 @@ void blx__plan_shards(const struct blx__shards_facts *facts, struct blx__shard_m
 	for (i = 0; i < map->count; i++) {
 		found_groups(facts, map, blx__shards_rule_of(facts, &map->shards[i].prefix));
 	}
-	blx__plan_groups(&facts->groups, map);
+	plan_groups(facts, map);
 	/* Until the map with a new prefix is applied, conditions may still cross its border. */
 	for (i = 0; i < known && map->move.id == 0; i++) {
 		begin_move(facts, map, &map->shards[i]);

@@ -11,6 +11,7 @@
 #define BLX_PLAN_SHARDS_H
 
 #include "cluster/plan/groups.h"
+#include "cluster/plan/leaving.h"
 #include "store/machine/shard/shard_rule.h"
 
 struct blx__shards_facts {
@@ -22,6 +23,9 @@ struct blx__shards_facts {
 		*kept; /* borrowed; the items of the system group that have conditions */
 	const struct blx__tree
 		*tree; /* borrowed; all its items. Only needed with sharded services */
+	/* borrowed; one for each number. NULL: the cluster is below version 6. */
+	const struct blx__group_ack *acks;
+	int64_t now_ms; /* cluster time; only needed while a member is leaving */
 };
 
 /* Returns an item that keeps the slots of the prefix in the system group. NULL: none. */

@@ -71,6 +71,7 @@ struct blx__group_report blx__beat_report(struct blx__replica *replica)
 		.keys = blx__tree_count(inside.tree),
 		.bytes = blx__tree_bytes(inside.tree),
 		.done = inside.holdings->done,
+		.map_floor = inside.holdings->map_floor,
 		.is_purging = inside.holdings->is_dirty};
 	unsigned i;
 
@@ -104,6 +105,7 @@ static bool take_report(
 {
 	struct blx__group_report *known = &shards->reports[number];
 	bool is_news = known->leader != report->leader || known->done != report->done ||
+		       known->map_floor != report->map_floor ||
 		       known->is_settled != report->is_settled ||
 		       !blx__replicas_equal(&known->voters, &report->voters);
 
@@ -114,6 +116,7 @@ static bool take_report(
 		blx__calm_end(shards);
 	}
 	*known = *report;
+	blx__group_ack_update(&shards->acks[number], report);
 	shards->reported_ns[number] = now_of(shards);
 	shards->is_plan_due = shards->is_plan_due || is_news;
 	return is_news;

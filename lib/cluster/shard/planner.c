@@ -91,6 +91,14 @@ static int read_zones(const struct blx__shards *shards, const struct blx__member
 	return 0;
 }
 
+static bool is_leaving(const struct blx__shards *shards, uint64_t id)
+{
+	if (blx__group_version(shards->system) < BLX__FORMAT_RETIRING) {
+		return blx__removal_v5_is_leaving(shards, id);
+	}
+	return shards->map != NULL && blx__shard_map_leaver(shards->map, id) != NULL;
+}
+
 static bool has_role(const struct blx__shards *shards, const struct blx__member *member)
 {
 	return member->role == BLX__VOTER ||
@@ -104,8 +112,7 @@ static struct blx__holder_facts facts_of(
 	uint64_t heard_ns = blx__peers_heard_ns(blx__group_info(shards->system)->peers, member->id);
 	uint64_t since_ns = heard_ns > shards->leads_since_ns ? heard_ns : shards->leads_since_ns;
 	struct blx__holder_facts facts = {.id = member->id,
-		.may_hold =
-			has_role(shards, member) && !blx__removal_v5_is_leaving(shards, member->id),
+		.may_hold = has_role(shards, member) && !is_leaving(shards, member->id),
 		.is_demoted = !has_role(shards, member),
 		.is_up = blx__group_reaches(shards->system, member->id),
 		.lacks_scheduler = blx__peers_lacks_scheduler(
@@ -134,6 +141,12 @@ struct blx__planner_facts *blx__planner_facts(struct blx__shards *shards)
 			.members_count = members->count,
 			.reports = shards->reports,
 			.replicas = shards->settings.replicas}};
+	if (blx__group_version(shards->system) >= BLX__FORMAT_RETIRING) {
+		all->facts.acks = shards->acks;
+	}
+	if (shards->map != NULL && shards->map->leavers_count > 0) {
+		all->facts.now_ms = blx__group_time_ms(shards->system);
+	}
 	/* Only a primary has shards: machine/region/region.h. */
 	rv = blx__machine_is_primary(blx__group_machine(shards->system))
 		     ? read_rules(inside.tree, all)
@@ -157,6 +170,9 @@ static void on_written(const struct blx__response *response, void *data, uint64_
 	(void)tag;
 	shards->is_planning = false;
 	shards->is_plan_due = response->code == 0;
+	if (response->code != 0 && blx__group_is_running(shards->system)) {
+		shards->doubt_index = blx__raft_last(blx__group_raft(shards->system));
+	}
 }
 
 static bool is_same(struct blx__shard_map *next, const struct blx__item *now)
@@ -178,7 +194,7 @@ static bool is_same(struct blx__shard_map *next, const struct blx__item *now)
 	return is;
 }
 
-static void write_map(struct blx__shards *shards, const struct blx__shard_map *map)
+void blx__planner_write(struct blx__shards *shards, const struct blx__shard_map *map)
 {
 	struct blx__errand_opts opts = {
 		.owner = shards->system, .here_only = true, .cb = on_written, .data = shards};
@@ -213,7 +229,7 @@ static void run(struct blx__shards *shards)
 	blx__ledger_map(ledger, map);
 	blx__plan_shards(&all->facts, map);
 	if (!is_same(map, blx__ledger_get(ledger, blx__ledger_key(BLX__LEDGER_MAP)))) {
-		write_map(shards, map);
+		blx__planner_write(shards, map);
 	}
 }
 
@@ -278,6 +294,10 @@ bool blx__planner_is_map_pending(const struct blx__shards *shards)
 {
 	const struct blx__item *item = blx__ledger_get(
 		blx__group_inside(shards->system).ledger, blx__ledger_key(BLX__LEDGER_MAP));
+	struct blx__raft *raft = blx__group_raft(shards->system);
+	uint64_t applied = blx__raft_applied(raft);
 
-	return shards->is_planning || (item != NULL && item->hash != shards->map_hash);
+	return shards->is_planning || (item != NULL && item->hash != shards->map_hash) ||
+	       applied < blx__raft_committed(raft) ||
+	       (applied < shards->doubt_index && applied < blx__raft_last(raft));
 }

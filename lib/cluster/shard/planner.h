@@ -29,7 +29,11 @@ bool blx__planner_may_hold(const struct blx__shards *shards, const char *name);
 /* Returns whether the member has a replica of the group, or is to have one. */
 bool blx__planner_holds(const struct blx__shards *shards, unsigned group, uint64_t id);
 
-/* Returns whether this leader's log may have a newer map than shards->map. */
+/* Returns whether the log may have a newer map than shards->map. Only for a leader, and certain
+ * only once it has committed an entry of its term. */
 bool blx__planner_is_map_pending(const struct blx__shards *shards);
+
+/* Proposes the map that follows the current one. Only while no map is being written. */
+void blx__planner_write(struct blx__shards *shards, const struct blx__shard_map *map);
 
 #endif

@@ -4,19 +4,19 @@
 #include "cluster/group/group.h"
 #include "cluster/group/membership/majority.h"
 #include "cluster/shard/planner.h"
+#include "cluster/shard/removal.h"
 #include "core/base/time.h"
 #include "store/request/target.h"
 
-/* For this long after a request to remove it, a member gets no replica. */
-#define LEAVING_NS (600 * BLX__NS_PER_S)
+#define LEAVING_NS (BLX__LEAVING_MS * BLX__NS_PER_MS)
 
 bool blx__removal_v5_is_leaving(const struct blx__shards *shards, uint64_t id)
 {
 	size_t i;
 
-	for (i = 0; i < BLX__LEAVING_MAX; i++) {
-		if (shards->leaving[i].id == id &&
-			blx__group_now_ns(shards->system) - shards->leaving[i].asked_ns <
+	for (i = 0; i < BLX__LEAVING_V5_MAX; i++) {
+		if (shards->leaving_v5[i].id == id &&
+			blx__group_now_ns(shards->system) - shards->leaving_v5[i].asked_ns <
 				LEAVING_NS) {
 			return true;
 		}
@@ -29,25 +29,25 @@ static void note_leaving(struct blx__shards *shards, uint64_t id)
 	size_t at = 0;
 	size_t i;
 
-	for (i = 0; i < BLX__LEAVING_MAX && shards->leaving[at].id != id; i++) {
-		if (shards->leaving[i].id == id ||
-			shards->leaving[i].asked_ns < shards->leaving[at].asked_ns) {
+	for (i = 0; i < BLX__LEAVING_V5_MAX && shards->leaving_v5[at].id != id; i++) {
+		if (shards->leaving_v5[i].id == id ||
+			shards->leaving_v5[i].asked_ns < shards->leaving_v5[at].asked_ns) {
 			at = i;
 		}
 	}
 	shards->is_plan_due = shards->is_plan_due || !blx__removal_v5_is_leaving(shards, id);
-	shards->leaving[at].id = id;
-	shards->leaving[at].asked_ns = blx__group_now_ns(shards->system);
+	shards->leaving_v5[at].id = id;
+	shards->leaving_v5[at].asked_ns = blx__group_now_ns(shards->system);
 }
 
 static void forget_leaving(struct blx__shards *shards, uint64_t id)
 {
 	size_t i;
 
-	for (i = 0; i < BLX__LEAVING_MAX; i++) {
-		if (shards->leaving[i].id == id) {
-			shards->leaving[i].id = 0;
-			shards->leaving[i].asked_ns = 0;
+	for (i = 0; i < BLX__LEAVING_V5_MAX; i++) {
+		if (shards->leaving_v5[i].id == id) {
+			shards->leaving_v5[i].id = 0;
+			shards->leaving_v5[i].asked_ns = 0;
 		}
 	}
 }
@@ -128,25 +128,19 @@ bool blx__removal_v5_admits(struct blx__shards *shards, struct blx__request *req
 	if (group == 0) {
 		return true;
 	}
-	if (shards->reports[group].leader != 0 && !blx__majority_admits(system, request)) {
+	if (shards->reports[group].leader != 0 &&
+		blx__majority_check(system, request) != BLX__MAJORITY_ADMITS) {
 		forget_leaving(shards, id); /* no replica moves for a removal that is refused */
 		return false;
 	}
 	note_leaving(shards, id);
 	if (blx__request_left_ms(request) > request->timeout_ms / 8) {
 		blx__group_defer(system, request);
-	} else if (shards->reports[group].leader == 0) {
-		forget_leaving(shards, id); /* the answer asks for its start, so it stays */
-		blx__request_fail(request, BLX_ENOQUORUM,
-			"group %u has no leader, and may need %s for a majority; start its members "
-			"first, or, if they are lost, add --force and see \"blixard recover "
-			"--help\"",
-			group, name);
-	} else {
-		blx__request_fail(request, BLX_ECHANGING,
-			"%s still has a replica of group %u, which is moving to another member; "
-			"repeat the removal when it has moved",
-			name, group);
+		return false;
 	}
+	if (shards->reports[group].leader == 0) {
+		forget_leaving(shards, id); /* the answer asks for its start, so it stays */
+	}
+	blx__removal_fail(shards, request, group, name);
 	return false;
 }

@@ -7,6 +7,7 @@
 #define BLX_SHARD_SHARDS_H
 
 #include "cluster/group/io/io_meta.h"
+#include "cluster/plan/leaving.h"
 #include "cluster/plan/report.h"
 #include "cluster/raft/members.h"
 #include "cluster/shard/leading.h"
@@ -47,7 +48,7 @@ struct blx__shards_settings {
 	struct blx__quota group_quota;
 };
 
-#define BLX__LEAVING_MAX    8
+#define BLX__LEAVING_V5_MAX 8
 #define BLX__CONTENDED_KEYS 256
 
 struct blx__shards {
@@ -79,6 +80,7 @@ struct blx__shards {
 	/* shard/beat.h */
 	struct blx__group_report reports[BLX__GROUPS_MAX];
 	uint64_t reported_ns[BLX__GROUPS_MAX]; /* when a leader was last heard, or first missed */
+	struct blx__group_ack acks[BLX__GROUPS_MAX];
 	struct blx__beat_heard heard[BLX__MEMBERS_MAX];
 	bool follows_asleep[BLX__GROUPS_MAX]; /* the last report has let the replica sleep */
 	struct blx__post beat_post;
@@ -110,10 +112,13 @@ struct blx__shards {
 	bool is_planning; /* a map is being written */
 	uint64_t leads_since_ns;
 	uint64_t weighed_ns;
+	uint64_t doubt_index; /* a map whose write has failed may be in the log up to this index */
+
+	/* shard/removal_v5.h */
 	struct {
 		uint64_t id; /* 0: a free place */
 		uint64_t asked_ns;
-	} leaving[BLX__LEAVING_MAX];
+	} leaving_v5[BLX__LEAVING_V5_MAX];
 
 	struct {
 		uint64_t commits;  /* of transactions over groups, coordinated here */

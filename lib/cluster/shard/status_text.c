@@ -6,6 +6,7 @@
 #include "core/base/format.h"
 #include "store/kv/keep.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -219,6 +220,44 @@ static json_t *say_down(const struct blx__shards_look *look, const struct blx__p
 			: "start it, remove it, or set groups.repair_after");
 }
 
+/* Writes why the group has not released the member. */
+static void explain_wait(
+	const struct blx__shards_look *look, unsigned group, uint64_t id, char ret_text[TEXT_SIZE])
+{
+	const struct blx__group_report *report = &look->reports[group];
+	const struct blx__replicas *wanted = &look->map->groups[group].wanted;
+
+	if (report->leader == 0) {
+		(void)snprintf(ret_text, TEXT_SIZE, "has no leader");
+	} else if (blx__replicas_have(wanted, id)) {
+		(void)snprintf(ret_text, TEXT_SIZE, "has no other member for the replica yet");
+	} else if (!blx__replicas_equal(wanted, &report->voters)) {
+		(void)snprintf(ret_text, TEXT_SIZE, "is moving from %s to %s",
+			names_of(look, &report->voters).text, names_of(look, wanted).text);
+	} else {
+		(void)snprintf(ret_text, TEXT_SIZE, "is committing its voters");
+	}
+}
+
+static json_t *say_leaving(const struct blx__shards_look *look, const struct blx__pending *pending)
+{
+	int64_t left_ms = blx__shard_map_leaver(look->map, pending->member)->until_ms -
+			  look->all->facts.now_ms;
+	struct names name = {""};
+	char why[TEXT_SIZE];
+
+	names_add(&name, look, pending->member);
+	if (pending->count == 0) {
+		return say("leaving",
+			"%s is leaving, and all groups have given it up; repeat its removal within "
+			"%" PRId64 " min, or it gets replicas again",
+			name.text, left_ms > 0 ? (left_ms - 1) / 60000 + 1 : 0);
+	}
+	explain_wait(look, pending->group, pending->member, why);
+	return say("leaving", "%s is leaving, and waits for %u of the groups: group %u %s",
+		name.text, pending->count, pending->group, why);
+}
+
 static json_t *words_for(const struct blx__shards_look *look, const struct blx__pending *pending)
 {
 	char text[BLX__PATH_TEXT_SIZE];
@@ -258,6 +297,8 @@ static json_t *words_for(const struct blx__shards_look *look, const struct blx__
 			pending->count, look->all->facts.groups.replicas);
 	case BLX__PENDING_MEMBER_DOWN:
 		return say_down(look, pending);
+	case BLX__PENDING_LEAVING:
+		return say_leaving(look, pending);
 	}
 	return NULL;
 }
@@ -266,7 +307,8 @@ json_t *blx__pending_json(const struct blx__shards_look *look, const struct blx_
 {
 	bool has_group = pending->reason == BLX__PENDING_NO_QUORUM ||
 			 pending->reason == BLX__PENDING_PURGING ||
-			 pending->reason == BLX__PENDING_REPLICAS;
+			 pending->reason == BLX__PENDING_REPLICAS ||
+			 (pending->reason == BLX__PENDING_LEAVING && pending->count > 0);
 	json_t *json = words_for(look, pending);
 
 	if (json_object_set_new(

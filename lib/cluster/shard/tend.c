@@ -4,6 +4,7 @@
 #include "cluster/group/io/disk.h"
 #include "cluster/group/membership/changes.h"
 #include "cluster/group/sleep.h"
+#include "cluster/shard/errand.h"
 #include "cluster/shard/replica.h"
 #include "core/base/log.h"
 
@@ -96,6 +97,10 @@ static bool bring_in(struct blx__replica *replica, uint64_t id)
 {
 	const struct blx__member *member = blx__group_member(replica->group, id);
 
+	/* The map may want a removed member, for the sake of a recovery (plan/groups.c). */
+	if (blx__group_member(replica->shards->system, id) == NULL) {
+		return false;
+	}
 	if (member == NULL) {
 		replica->tend.learner.id = 0;
 		return is_there(replica, id) && change(replica, BLX__CHANGE_ADD_KNOWN, id);
@@ -205,6 +210,38 @@ static bool can_do_with(struct blx__replica *replica, const struct blx__replicas
 	return 2 * there > wanted->count;
 }
 
+static bool take_vote(struct blx__replica *replica, uint64_t id)
+{
+	return change(
+		replica, is_listener(replica, id) ? BLX__CHANGE_DEMOTE : BLX__CHANGE_REMOVE, id);
+}
+
+/* An absent voter adds nothing to a majority. So if it is leaving, its removal need not wait until
+ * its successor has a copy of the data. */
+static bool take_out_absent_leaver(struct blx__replica *replica, const struct blx__replicas *wanted)
+{
+	const struct blx__shards *shards = replica->shards;
+	const struct blx__members *members = blx__group_members(replica->group);
+	uint64_t absent = 0;
+	unsigned there = 0;
+
+	for (unsigned i = 0; shards->map->leavers_count > 0 && i < members->count; i++) {
+		uint64_t id = members->list[i].id;
+
+		if (members->list[i].role != BLX__VOTER) {
+			continue;
+		}
+		if (blx__group_reaches(shards->system, id)) {
+			there += is_there(replica, id);
+		} else if (blx__shard_map_leaver(shards->map, id) != NULL &&
+			   !blx__replicas_have(wanted, id)) {
+			absent = id;
+		}
+	}
+	return absent != 0 && 2 * there > blx__members_voters(members) &&
+	       take_vote(replica, absent);
+}
+
 /* Removes a member that is not wanted: first those that are away, and this one last. */
 static bool take_out(struct blx__replica *replica, const struct blx__replicas *wanted)
 {
@@ -229,12 +266,47 @@ static bool take_out(struct blx__replica *replica, const struct blx__replicas *w
 		return false;
 	}
 	if (voter != 0) {
-		return change(replica,
-			is_listener(replica, voter) ? BLX__CHANGE_DEMOTE : BLX__CHANGE_REMOVE,
-			voter);
+		return take_vote(replica, voter);
 	}
 	voter = blx__replicas_have(wanted, own) ? 0 : successor(replica, wanted);
 	return voter != 0 && transfer(replica, voter);
+}
+
+static void on_floor_raised(const struct blx__response *response, void *data, uint64_t tag)
+{
+	struct blx__replica *replica = data;
+
+	(void)response;
+	(void)tag;
+	replica->tend.is_raising_floor = false;
+}
+
+/* Keeps later leaders from following a map that wants other voters (plan/leaving.h). */
+static void raise_floor(struct blx__replica *replica, const struct blx__map_group *planned)
+{
+	struct blx__errand_opts opts = {.owner = replica->group,
+		.group = replica->number,
+		.here_only = true,
+		.cb = on_floor_raised,
+		.data = replica};
+	struct blx__ledger_command command = {.verb = BLX__VERB_FLOOR, .id = planned->wanted_since};
+
+	if (!replica->tend.is_raising_floor &&
+		blx__group_inside(replica->group).holdings->map_floor < planned->wanted_since) {
+		replica->tend.is_raising_floor = blx__errand_command(&opts, &command);
+	}
+}
+
+/* Only for a leader that has committed an entry of its term, and so has each committed floor. */
+static bool may_follow_map(const struct blx__replica *replica)
+{
+	const struct blx__shards *shards = replica->shards;
+	const struct blx__raft *raft = blx__group_raft(replica->group);
+
+	return blx__shards_map_is_current(shards) &&
+	       blx__shard_map_has(shards->map, replica->number) &&
+	       blx__raft_applied(raft) >= blx__raft_committed(raft) &&
+	       shards->map->version >= blx__group_inside(replica->group).holdings->map_floor;
 }
 
 void blx__tend_tick(struct blx__replica *replica)
@@ -245,12 +317,13 @@ void blx__tend_tick(struct blx__replica *replica)
 	unsigned i;
 
 	blx__commit_marks_tick(&replica->tend.marks, group);
-	if (!blx__changes_may_start(group) || !blx__shards_map_is_current(replica->shards) ||
-		!blx__shard_map_has(replica->shards->map, replica->number)) {
+	if (!blx__changes_may_start(group) || !may_follow_map(replica)) {
 		return;
 	}
 	planned = &replica->shards->map->groups[replica->number];
-	if (take_out(replica, &planned->wanted)) {
+	raise_floor(replica, planned);
+	if (take_out_absent_leaver(replica, &planned->wanted) ||
+		take_out(replica, &planned->wanted)) {
 		return;
 	}
 	for (i = 0; i < planned->wanted.count; i++) {

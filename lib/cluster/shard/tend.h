@@ -2,7 +2,7 @@
 /*
  * The leader of a group brings its configuration in line with the map, and hands over to the member
  * that is to lead. A new replica becomes a learner, catches up and is promoted. Only then is an old
- * one removed. Loop thread only.
+ * one removed, unless its member is leaving and absent. Loop thread only.
  */
 #ifndef BLX_SHARD_TEND_H
 #define BLX_SHARD_TEND_H
@@ -25,6 +25,7 @@ struct blx__tend {
 	uint64_t transfer_ns;         /* when this member last tried to hand over */
 	uint64_t promotee;            /* of the latest change; 0: that was no promotion */
 	bool has_led_at_stop;
+	bool is_raising_floor; /* that command is in flight */
 	struct blx__commit_marks marks;
 };
 

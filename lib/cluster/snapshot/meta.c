@@ -17,6 +17,9 @@
 /* An optional item of the extension: one byte, enum blx__snapshot_consistency. */
 #define ITEM_CONSISTENCY 1
 
+/* A required item without content. Older releases would otherwise take the ledger for damaged. */
+#define ITEM_LEDGER_V6 2
+
 /* The numbers in meta, in the order of number_names. */
 enum number {
 	NUMBER_FORMAT,
@@ -131,6 +134,10 @@ static int format_extension(
 
 	if (info->consistency != BLX__SNAPSHOT_UNKNOWN) {
 		blx__ext_add(&items, &item);
+	}
+	if (info->has_ledger_v6) {
+		blx__ext_add(&items,
+			&(struct blx__ext_item){.number = ITEM_LEDGER_V6, .required = true});
 	}
 	if (blx__buf_ok(&items)) {
 		blx__ext_put(&bytes, BLX__FORMAT_SNAPSHOT,

@@ -101,6 +101,7 @@ struct blx__snapshot_info {
 	uint32_t crc;  /* CRC-32C of the whole file; 0 from inspect, which does not compute it */
 	uint32_t format;
 	enum blx__snapshot_consistency consistency;
+	bool has_ledger_v6; /* only for writing: older releases cannot read the ledger */
 	char product[BLX__SNAPSHOT_TEXT_MAX + 1];
 	/* blx__snapshot_write() does not fill these in. */
 	struct blx__snapshot_member *members; /* owned, with its texts */

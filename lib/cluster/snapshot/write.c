@@ -7,9 +7,12 @@
 #include "cluster/snapshot/meta.h"
 #include "cluster/snapshot/pieces.h"
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "store/kv/path.h"
+#include "store/machine/shard/ledger.h"
+#include "store/record/cluster/settings.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -347,12 +350,27 @@ static int remove_tmp(const struct blx__files *files, const char *tmp, blx_error
 	return rv;
 }
 
+/* Only the system group has the cluster version, and only the other groups have a floor. */
+static bool has_ledger_v6(const struct blx__image *image)
+{
+	const struct blx__tree *ledger = blx__image_ledger(image);
+	struct blx__holdings holdings;
+
+	if (blx__ledger_get(ledger, blx__ledger_key(BLX__LEDGER_MAP)) != NULL) {
+		return blx__setting_of(blx__image_tree(image), BLX__SETTING_VERSION) >=
+		       BLX__FORMAT_RETIRING;
+	}
+	blx__ledger_holdings(ledger, &holdings);
+	return holdings.map_floor != 0;
+}
+
 static void init_info(struct blx__snapshot_info *info, const struct blx__snapshot_write_opts *opts)
 {
 	*info = (struct blx__snapshot_info){
 		.meta = *blx__image_meta(opts->image),
 		.format = BLX__SNAPSHOT_FORMAT,
 		.consistency = opts->consistency,
+		.has_ledger_v6 = has_ledger_v6(opts->image),
 		/* Only read during the write, and not returned to the caller. */
 		.members = (struct blx__snapshot_member *)(uintptr_t)opts->members,
 		.members_count = opts->members_count,

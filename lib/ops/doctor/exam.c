@@ -40,6 +40,9 @@ static const struct {
 		"Start the members of the group without a leader, or recover it. The keys are then "
 		"released by themselves."},
 	[SHARDS] = {"shards", "Keys stay in their groups meanwhile. See \"blixard shard status\"."},
+	[MEMBER_LEAVING] = {"shards",
+		"If its removal has timed out or was interrupted, repeat that command. To keep the "
+		"member, wait ten minutes. See \"blixard shard status\"."},
 	[REGION_LAG] = {"region-lag",
 		"Check the other cluster and the link to it. See \"blixard region status\"."},
 	[REGION_DIVERGED] = {"region-diverged",

@@ -205,6 +205,7 @@ static void check_groups(struct exam *exam, const json_t *groups)
 static void check_shards(struct exam *exam, const json_t *shards)
 {
 	const json_t *pending = json_object_get(shards, "pending");
+	const json_t *warnings = json_object_get(shards, "warnings");
 	size_t i;
 
 	for (i = 0; i < json_array_size(pending); i++) {
@@ -222,6 +223,14 @@ static void check_shards(struct exam *exam, const json_t *shards)
 			   is(one, "reason", "overlap") || is(one, "reason", "map-full") ||
 			   is(one, "reason", "obstacle")) {
 			blx__exam_add(exam, WARNING, SHARDS, "%s", blx__field_string(one, "text"));
+		}
+	}
+	for (i = 0; i < json_array_size(warnings); i++) {
+		const json_t *one = json_array_get(warnings, i);
+
+		if (is(one, "reason", "leaving")) {
+			blx__exam_add(exam, WARNING, MEMBER_LEAVING, "%s",
+				blx__field_string(one, "text"));
 		}
 	}
 	blx__findings_check_locked(exam, shards);

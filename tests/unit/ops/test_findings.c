@@ -401,6 +401,8 @@ Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 		{"{'shards': {'pending': [{'reason': 'no-quorum', 'group': 0}]}}", ""},
 		{"{'shards': {'pending': [{'reason': 'slots'}, {'reason': 'obstacle'}]}}",
 			"shards"},
+		{"{'shards': {'warnings': [{'reason': 'few-replicas'}, {'reason': 'leaving'}]}}",
+			"shards"},
 		{"{'silent': {'b': 'x'}, 'shards': {'groups': ["
 		 " {'group': 1, 'leader': 'a', 'voters': ['a', 'b', 'c']},"
 		 " {'group': 2, 'leader': 'a', 'voters': ['a', 'b', 'c']}]}}",

@@ -79,7 +79,8 @@ static bool may_wait(const struct blx__group *group, const struct blx__request *
 	       blx__request_left_ms(request) > request->timeout_ms / 2;
 }
 
-bool blx__majority_admits(struct blx__group *group, struct blx__request *request)
+enum blx__majority_verdict blx__majority_check(
+	struct blx__group *group, struct blx__request *request)
 {
 	const struct blx__member *member;
 	struct remaining remaining;
@@ -90,11 +91,11 @@ bool blx__majority_admits(struct blx__group *group, struct blx__request *request
 	if ((request->op != BLX__OP_DEMOTE && request->op != BLX__OP_REMOVE) ||
 		blx__target_decode(request->body, request->body_len, &target) != 0 ||
 		target.is_forced) {
-		return true;
+		return BLX__MAJORITY_ADMITS;
 	}
 	member = blx__members_find_name(blx__group_members(group), target.name);
 	if (member == NULL || member->role != BLX__VOTER) {
-		return true;
+		return BLX__MAJORITY_ADMITS;
 	}
 	if (request->since_ns > group->changes.asked_ns) {
 		group->changes.asked_ns = request->since_ns;
@@ -103,11 +104,11 @@ bool blx__majority_admits(struct blx__group *group, struct blx__request *request
 	remaining = remaining_without(group, request, member->id);
 	/* The last voter gets its own refusal in changes.c. */
 	if (remaining.voters == 0 || 2 * remaining.available > remaining.voters) {
-		return true;
+		return BLX__MAJORITY_ADMITS;
 	}
 	if (may_wait(group, request)) {
 		blx__group_defer(group, request);
-		return false;
+		return BLX__MAJORITY_WAITS;
 	}
 	blx__request_fail(request, BLX_ENOQUORUM,
 		"%s %s: the cluster would lose its majority, with %u of the %u remaining voters "
@@ -115,5 +116,5 @@ bool blx__majority_admits(struct blx__group *group, struct blx__request *request
 		"option force",
 		blx__op_row(request->op)->name, target.name, remaining.available, remaining.voters,
 		remaining.missing);
-	return false;
+	return BLX__MAJORITY_REFUSES;
 }

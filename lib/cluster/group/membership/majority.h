@@ -9,12 +9,16 @@
 
 #include "store/request/request.h"
 
-#include <stdbool.h>
-
 struct blx__group;
 
-/* Returns whether the request may proceed. Otherwise it has failed, or waits for the voters to
- * answer. Other operations and forced changes always proceed. Leader only. */
-bool blx__majority_admits(struct blx__group *group, struct blx__request *request);
+enum blx__majority_verdict {
+	BLX__MAJORITY_ADMITS,
+	BLX__MAJORITY_WAITS,  /* the request waits for the voters to answer */
+	BLX__MAJORITY_REFUSES /* the request has failed */
+};
+
+/* Other operations and forced changes are always admitted. Leader only. */
+enum blx__majority_verdict blx__majority_check(
+	struct blx__group *group, struct blx__request *request);
 
 #endif

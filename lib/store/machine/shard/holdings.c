@@ -28,6 +28,9 @@ void blx__holdings_put(struct blx__buf *buf, const struct blx__holdings *holding
 		blx__prefix_put(buf, &holdings->purge);
 		blx__put_bytes(buf, holdings->purged.bytes, holdings->purged.len);
 	}
+	if (holdings->map_floor != 0) {
+		blx__put_varint(buf, holdings->map_floor);
+	}
 }
 
 bool blx__holdings_get(const void *data, size_t len, struct blx__holdings *ret_holdings)
@@ -56,6 +59,10 @@ bool blx__holdings_get(const void *data, size_t len, struct blx__holdings *ret_h
 		if (key != NULL) {
 			memcpy(ret_holdings->purged.bytes, key, ret_holdings->purged.len);
 		}
+	}
+	if (blx__reader_left(&reader) > 0) {
+		ret_holdings->map_floor = blx__get_varint(&reader);
+		reader.failed = reader.failed || ret_holdings->map_floor == 0;
 	}
 	return blx__reader_done(&reader) && count == ret_holdings->count;
 }

@@ -42,6 +42,10 @@ struct blx__holdings {
 	struct blx__key purged;   /* the purge continues at this key */
 
 	struct blx__quota limit; /* this group's part of the quotas */
+
+	/* No leader of the group follows a map with a lower version (plan/leaving.h). It never
+	 * decreases, and is 0 below cluster version 6. */
+	uint64_t map_floor;
 };
 
 void blx__holdings_put(struct blx__buf *buf, const struct blx__holdings *holdings);

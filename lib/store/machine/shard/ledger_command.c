@@ -46,6 +46,7 @@ static const struct {
 	[BLX__VERB_RELEASE] = {MOVE, LEADER, true},
 	[BLX__VERB_PURGE] = {0, LEADER, true, .ns = 1000000},
 	[BLX__VERB_REGION] = {BYTES, LEADER, .ns = 5000, .byte_ns = 8},
+	[BLX__VERB_FLOOR] = {ID, LEADER, true},
 };
 
 enum blx__sender blx__ledger_verb_sender(uint8_t verb)

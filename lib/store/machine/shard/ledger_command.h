@@ -33,7 +33,8 @@ enum blx__ledger_verb {
 	BLX__VERB_RELEASE = 14, /* move, revision: that of the arrival */
 	BLX__VERB_PURGE = 15,
 	BLX__VERB_REGION = 16, /* bytes: a command of machine/region/region.h */
-	BLX__VERBS = 17
+	BLX__VERB_FLOOR = 17,  /* id: raises map_floor of the holdings; from cluster version 6 */
+	BLX__VERBS = 18
 };
 
 /* After a FREEZE with this run, the source refuses each BEGIN until the release. Only the source's

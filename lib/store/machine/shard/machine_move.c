@@ -526,6 +526,9 @@ int blx__machine_move(struct blx__machine *machine, const struct blx__ledger_com
 		rv = take_map(machine, command->bytes);
 	} else if (command->verb == BLX__VERB_LIMIT) {
 		machine->holdings.limit = command->limit;
+	} else if (command->verb == BLX__VERB_FLOOR) {
+		machine->holdings.map_floor =
+			command->id > holdings->map_floor ? command->id : holdings->map_floor;
 	} else if (command->verb == BLX__VERB_PURGE) {
 		rv = holdings->is_dirty ? purge(machine) : 0;
 	} else {

@@ -107,6 +107,57 @@ struct blx__replicas blx__replicas_get(struct blx__reader *reader)
 
 /* ---- the map as bytes ----------------------------------------------------------- */
 
+/* The tail has what cluster version 6 has added. It takes no bytes while all of that is zero. */
+static bool has_tail(const struct blx__shard_map *map)
+{
+	for (unsigned i = 1; i < BLX__GROUPS_MAX; i++) {
+		if (blx__shard_map_has(map, i) && map->groups[i].wanted_since != 0) {
+			return true;
+		}
+	}
+	return map->leavers_count > 0;
+}
+
+static void tail_put(struct blx__buf *buf, const struct blx__shard_map *map)
+{
+	for (unsigned i = 1; i < BLX__GROUPS_MAX; i++) {
+		if (blx__shard_map_has(map, i)) {
+			blx__put_varint(buf, map->groups[i].wanted_since);
+		}
+	}
+	blx__put_u8(buf, (uint8_t)map->leavers_count);
+	for (unsigned i = 0; i < map->leavers_count; i++) {
+		blx__put_varint(buf, map->leavers[i].id);
+		blx__put_varint(buf, (uint64_t)map->leavers[i].until_ms);
+	}
+}
+
+static bool tail_get(struct blx__reader *reader, struct blx__shard_map *map)
+{
+	unsigned count;
+
+	for (unsigned i = 1; i < BLX__GROUPS_MAX; i++) {
+		if (blx__shard_map_has(map, i)) {
+			map->groups[i].wanted_since = blx__get_varint(reader);
+		}
+		if (map->groups[i].wanted_since > map->version) {
+			return false;
+		}
+	}
+	count = blx__get_u8(reader);
+	while (map->leavers_count < count) {
+		uint64_t id = blx__get_varint(reader);
+		uint64_t until_ms = blx__get_varint(reader);
+
+		if (count > BLX__LEAVERS_MAX || id == 0 || until_ms > INT64_MAX ||
+			blx__shard_map_leaver(map, id) != NULL) {
+			return false;
+		}
+		map->leavers[map->leavers_count++] = (struct blx__leaver){id, (int64_t)until_ms};
+	}
+	return has_tail(map);
+}
+
 void blx__shard_map_put(struct blx__buf *buf, const struct blx__shard_map *map)
 {
 	unsigned i;
@@ -127,6 +178,9 @@ void blx__shard_map_put(struct blx__buf *buf, const struct blx__shard_map *map)
 		blx__buf_append(buf, map->shards[i].owners, map->shards[i].prefix.slots);
 	}
 	blx__slot_move_put(buf, &map->move);
+	if (has_tail(map)) {
+		tail_put(buf, map);
+	}
 }
 
 static bool groups_get(struct blx__reader *reader, struct blx__shard_map *map)
@@ -208,7 +262,20 @@ bool blx__shard_map_get(const void *data, size_t len, struct blx__shard_map *ret
 		}
 	}
 	blx__slot_move_get(&reader, &ret_map->move);
+	if (blx__reader_left(&reader) > 0 && !tail_get(&reader, ret_map)) {
+		return false;
+	}
 	return blx__reader_done(&reader) && (ret_map->move.id == 0 || is_move_valid(ret_map));
+}
+
+const struct blx__leaver *blx__shard_map_leaver(const struct blx__shard_map *map, uint64_t id)
+{
+	for (unsigned i = 0; i < map->leavers_count; i++) {
+		if (map->leavers[i].id == id) {
+			return &map->leavers[i];
+		}
+	}
+	return NULL;
 }
 
 /* ---- keys ----------------------------------------------------------------------- */

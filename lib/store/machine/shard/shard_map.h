@@ -44,6 +44,16 @@ struct blx__map_group {
 	 */
 	bool is_founded;
 	uint64_t leader; /* the member that is to lead; 0: any */
+	/* The version of the map in which wanted has last changed. 0: below cluster version 6. */
+	uint64_t wanted_since;
+};
+
+#define BLX__LEAVERS_MAX 32
+
+/* A member that the groups are to give up, because it is to be removed (plan/leaving.h). */
+struct blx__leaver {
+	uint64_t id;
+	int64_t until_ms; /* cluster time; it then stays, unless its removal was requested again */
 };
 
 struct blx__map_shard {
@@ -58,6 +68,8 @@ struct blx__shard_map {
 	struct blx__map_shard shards[BLX__SHARDS_MAX];
 	struct blx__map_group groups[BLX__GROUPS_MAX]; /* that of the system group is unused */
 	struct blx__slot_move move;
+	unsigned leavers_count;
+	struct blx__leaver leavers[BLX__LEAVERS_MAX];
 };
 
 void blx__shard_map_put(struct blx__buf *buf, const struct blx__shard_map *map);
@@ -83,6 +95,9 @@ void blx__shard_map_groups(const struct blx__shard_map *map, const uint8_t *key,
 /* Returns whether the group holds slots of services, or is getting some. Each member then has a
  * replica of it, because each host must know all services. */
 bool blx__shard_map_has_services(const struct blx__shard_map *map, unsigned group);
+
+/* Returns NULL if the member is not leaving. */
+const struct blx__leaver *blx__shard_map_leaver(const struct blx__shard_map *map, uint64_t id);
 
 /* Returns whether the group exists. */
 static inline bool blx__shard_map_has(const struct blx__shard_map *map, unsigned group)

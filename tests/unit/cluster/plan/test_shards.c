@@ -486,6 +486,27 @@ Test(groups, a_member_that_leaves_gives_up_all_but_the_last_replica, .init = beg
 	cr_assert_eq(held_by(3), 4);
 }
 
+Test(groups, the_map_says_when_their_wanted_voters_have_changed, .init = begin, .fini = end)
+{
+	static const struct blx__group_ack acks[BLX__GROUPS_MAX];
+	uint64_t upgraded;
+
+	join("aaaa");
+	want_groups(1);
+	(void)settle();
+	cr_assert_eq(map.groups[1].wanted_since, 0, "below cluster version 6");
+
+	facts.acks = acks;
+	cr_assert(plan());
+	upgraded = map.version;
+	(void)settle();
+	cr_assert_eq(map.groups[1].wanted_since, upgraded);
+
+	members[map.groups[1].wanted.ids[0] - 1].may_hold = false;
+	cr_assert(plan());
+	cr_assert_eq(map.groups[1].wanted_since, map.version);
+}
+
 Test(groups, follow_the_number_of_replicas_up_and_down, .init = begin, .fini = end)
 {
 	join("aabbc");
@@ -615,7 +636,7 @@ Test(groups, the_deciders_come_to_rest_after_any_change, .init = begin, .fini = 
 Test(report, is_read_back_unless_its_sums_could_overflow)
 {
 	struct blx__group_report report = {
-		0, 2, 3, 4, 5, 6, 7, 8, 11, 12, true, true, false, {1, {9}}, {1, {10}}};
+		0, 2, 3, 4, 5, 6, 7, 8, 13, 11, 12, true, true, false, {1, {9}}, {1, {10}}};
 	struct blx__group_report back;
 	struct blx__reader reader;
 	struct blx__buf buf = {0};
@@ -629,7 +650,8 @@ Test(report, is_read_back_unless_its_sums_could_overflow)
 	cr_assert(blx__reader_ok(&reader) && back.is_asleep && !back.is_settled);
 	cr_assert(back.term == 2 && back.commit == 3 && back.revision == 4 && back.keys == 5 &&
 		  back.bytes == 6 && back.load == 7 && back.done == 8);
-	cr_assert(back.prepared == 11 && back.locks == 12 && back.is_purging);
+	cr_assert(
+		back.prepared == 11 && back.locks == 12 && back.is_purging && back.map_floor == 13);
 	cr_assert(blx__replicas_have(&back.voters, 9) && blx__group_report_has(&back, 10));
 	(void)blx__group_report_get(&reader);
 	cr_assert_not(blx__reader_ok(&reader));

@@ -6,6 +6,8 @@
 #include "saved.h"
 #include "core/base/crc32c.h"
 #include "core/base/rng.h"
+#include "store/machine/keeps.h"
+#include "store/machine/shard/ledger.h"
 #include "support/scratch.h"
 
 #include <stdio.h>
@@ -282,6 +284,49 @@ Test(damage, an_extension_of_meta_is_read_if_nothing_unknown_is_required)
 	cr_assert_eq(load_after(sql), BLX_ECORRUPT);
 	(void)snprintf(sql, sizeof sql, edit, "027a00"); /* optional, but not in the checksum */
 	cr_assert_eq(load_after(sql), BLX_ECORRUPT);
+}
+
+static struct blx__image *image_with_floor(uint64_t map_floor)
+{
+	static const struct blx__key key = {.bytes = {BLX__LEDGER_HOLDINGS}, .len = 1};
+	struct blx__image_builder *builder;
+	struct blx__image *image;
+	struct blx__buf value = {0};
+
+	blx__holdings_put(&value, &(struct blx__holdings){.map_floor = map_floor});
+	cr_assert_eq(blx__image_builder_create(
+			     &(struct blx__image_meta){.index = 1, .term = 1}, &builder),
+		0);
+	cr_assert_eq(
+		blx__image_builder_add_due(builder, BLX__KEEPS_MAPS, &key, value.data, value.len),
+		0);
+	cr_assert_eq(blx__image_builder_finish(builder, &image), 0);
+	blx__image_builder_destroy(builder);
+	blx__buf_finish(&value);
+	return image;
+}
+
+Test(damage, older_releases_are_told_that_a_ledger_with_a_floor_is_newer)
+{
+	static const char *const extensions[] = {"00", "020500"}; /* none; item 2, required */
+
+	for (uint64_t map_floor = 0; map_floor < 2; map_floor++) {
+		sqlite3_stmt *stmt;
+		struct saved s;
+		sqlite3 *db;
+
+		saved_init(&s, image_with_floor(map_floor));
+		cr_assert_eq(saved_load_and_compare(&s), BLX_OK);
+		cr_assert_eq(sqlite3_open_v2(s.path, &db, SQLITE_OPEN_READONLY, NULL), SQLITE_OK);
+		cr_assert_eq(sqlite3_prepare_v2(db, "SELECT value FROM meta WHERE key='extension'",
+				     -1, &stmt, NULL),
+			SQLITE_OK);
+		cr_assert_eq(sqlite3_step(stmt), SQLITE_ROW);
+		cr_assert_str_eq((const char *)sqlite3_column_text(stmt, 0), extensions[map_floor]);
+		(void)sqlite3_finalize(stmt);
+		(void)sqlite3_close(db);
+		saved_finish(&s);
+	}
 }
 
 Test(damage, a_meta_row_that_is_not_known_does_no_harm)

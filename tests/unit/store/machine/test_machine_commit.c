@@ -306,6 +306,16 @@ Test(machine_commit, a_closed_gate_stops_decisions_but_not_writes_or_their_end, 
 	cr_assert_str_eq(group_get(2, "c"), "2/2");
 }
 
+Test(machine_commit, the_floor_of_the_map_never_decreases, SHARDED)
+{
+	struct blx__ledger_command floor = {.verb = BLX__VERB_FLOOR, .id = 7};
+
+	cr_assert_eq(group_command(2, &floor), 0);
+	floor.id = 6;
+	cr_assert_eq(group_command(2, &floor), 0);
+	cr_assert_eq(group_inside(2).holdings->map_floor, 7);
+}
+
 /* ---- refusals ---- */
 
 Test(machine_commit, a_part_is_refused_by_the_quota_before_the_verdict_and_never_after, SHARDED)

@@ -52,6 +52,23 @@ Test(shard_map, is_read_back_and_no_part_of_it, .init = begin, .fini = end)
 	}
 }
 
+Test(shard_map, has_the_members_that_leave_and_the_versions_of_the_voters, .init = begin,
+	.fini = end)
+{
+	map.groups[2].wanted_since = 9;
+	map.leavers[map.leavers_count++] = (struct blx__leaver){5, 1234};
+	cr_assert(is_read_back());
+	cr_assert(back.groups[1].wanted_since == 0 && back.groups[2].wanted_since == 9);
+	cr_assert_eq(blx__shard_map_leaver(&back, 5)->until_ms, 1234);
+	cr_assert_not(blx__shard_map_get(buf.data, buf.len - 1, &back));
+
+	map.leavers[map.leavers_count++] = map.leavers[0];
+	cr_assert_not(is_read_back(), "a member twice");
+	map.leavers_count = 0;
+	map.groups[2].wanted_since = 10;
+	cr_assert_not(is_read_back(), "voters from the future");
+}
+
 Test(shard_map, one_that_contradicts_itself_is_refused, .init = begin, .fini = end)
 {
 	map.shards[0].owners[0] = 3;
