@@ -386,7 +386,6 @@ if plain
       'one-phase': ['has left the cluster', '1..300', '--groups', '--faults=members,partition,kill'],
       'dead-home': ['takes no write', '1..1000', '--groups'],
       'home-last': ['starved', '8..300', '--groups', '--faults=none', '--chaos-ms=500'],
-      'torn-start': ['skips a change', '61..3000', '--groups'],
       'any-epoch': ['the gate of', '1..1000', '--groups', '--services', '--faults=hang'],
       'no-lapse': ['runs on', '5..1000', '--groups', '--services'],
       'no-doubt': ['the gate of', '16..1000', '--groups', '--services'],
@@ -422,7 +421,7 @@ endif
 foreach name : ['partition', 'paused-leader', 'killed-leader', 'restarted-all', 'stuck-leader', 'held-up', 'lost-disk', 'cut-install', 'transfer-lagging', 'lease',
   'lease-transfer', 'kept-lease', 'kept-lease-paused',
   'grow-from-one', 'shrink-to-one', 'late-snapshot', 'spare-segments', 'quiet', 'upgrade', 'foreign-group', 'busy-hosts',
-  'clean-stop', 'restored-voter', 'watermark', 'spoiled-replica', 'rebuilt-founder', 'rebuilt-pair',
+  'clean-stop', 'restored-voter', 'watermark', 'spoiled-replica', 'rebuilt-founder', 'rebuilt-pair', 'torn-start',
   'forged-leader', 'unknown-voter', 'long-log', 'full-majority', 'sleeping-group', 'spreading-watch',
   'circling-leader', 'early-coordinator', 'demoted-holder', 'deposed-leader', 'demoted-decider',
   'slow-install', 'endless-install', 'repeated-install', 'fallen-back', 'margin-links', 'margin-groups',
@@ -467,4 +466,7 @@ test('sim-finds-silent-fork', blixard_sim,
 # Only one seed in a thousand shows the lack of this cure.
 test('sim-finds-early-demotion', blixard_sim,
   args: ['--mutate', 'cure:26', '--story', files('stories/shrink-to-one.story')],
+  suite: 'sim', should_fail: true)
+test('sim-finds-torn-start', blixard_sim,
+  args: ['--mutate', 'torn-start', '--story', files('stories/torn-start.story')],
   suite: 'sim', should_fail: true)

@@ -49,7 +49,7 @@ static bool open_at(
 		sim_handles_local(own->handles, member), own->pattern, &opts, &own->watch, &error);
 	sim_env_leave(&member->env);
 	(void)snprintf(stage->answer, stage->answer_size, "%s", rv == 0 ? "ok" : error.message);
-	return rv == 0;
+	return rv == 0 || rv == BLX_EBUSY; /* "until" can then try again */
 }
 
 bool sim_stage_watch_open(
