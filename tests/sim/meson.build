@@ -442,31 +442,26 @@ foreach name : ['leave-old-map', 'leave-uncommitted', 'replaced-founder', 'offer
   'watch-below-floor', 'space-returns', 'two-snapshot-files', 'same-snapshot-name']
   test('sim-finds-story-' + name, blixard_sim,
     args: ['--mutate', 'story:' + name, '--story', files('stories/' + name + '.story')],
-    suite: 'sim', should_fail: true)
+    suite: 'sim')
 endforeach
 # Below cluster version 6, a removal has other rules.
 foreach name : ['remove-needed-voter', 'remove-while-founding', 'remove-while-growing', 'remove-while-promoting',
   'remove-while-shrinking', 'remove-undone-by-crash']
   args = ['--upgrade', '--story', files('stories/' + name + '.story')]
   test('sim-story-' + name + '-v5', blixard_sim, args: args, suite: 'sim')
-  test('sim-finds-story-' + name, blixard_sim, args: ['--mutate', 'story:' + name] + args,
-    suite: 'sim', should_fail: true)
+  test('sim-finds-story-' + name, blixard_sim, args: ['--mutate', 'story:' + name] + args, suite: 'sim')
 endforeach
 test('sim-story-leave-after-upgrade', blixard_sim,
   args: ['--upgrade', '--story', files('stories/leave-after-upgrade.story')], suite: 'sim')
-test('sim-finds-empty-voter', blixard_sim,
-  args: ['--mutate', 'cure:17', '--story', files('stories/absent-founder.story')],
-  suite: 'sim', should_fail: true)
-test('sim-finds-any-leader', blixard_sim,
-  args: ['--mutate', 'any-leader', '--story', files('stories/forged-leader.story')],
-  suite: 'sim', should_fail: true)
-test('sim-finds-silent-fork', blixard_sim,
-  args: ['--mutate', 'silent-fork', '--story', files('stories/restored-voter.story')],
-  suite: 'sim', should_fail: true)
-# Only one seed in a thousand shows the lack of this cure.
-test('sim-finds-early-demotion', blixard_sim,
-  args: ['--mutate', 'cure:26', '--story', files('stories/shrink-to-one.story')],
-  suite: 'sim', should_fail: true)
-test('sim-finds-torn-start', blixard_sim,
-  args: ['--mutate', 'torn-start', '--story', files('stories/torn-start.story')],
-  suite: 'sim', should_fail: true)
+# Other planted faults that a story finds: the fault, and the story.
+foreach name, how : {
+    'empty-voter': ['cure:17', 'absent-founder'],
+    'any-leader': ['any-leader', 'forged-leader'],
+    'silent-fork': ['silent-fork', 'restored-voter'],
+    # Only one seed in a thousand shows the lack of this cure.
+    'early-demotion': ['cure:26', 'shrink-to-one'],
+    'torn-start': ['torn-start', 'torn-start'],
+  }
+  test('sim-finds-' + name, blixard_sim,
+    args: ['--mutate', how[0], '--story', files('stories/' + how[1] + '.story')], suite: 'sim')
+endforeach

@@ -68,7 +68,7 @@ bool sim_mutations_parse(const char *text)
 	oracle_is_off = true;
 	if (strncmp(text, "story:", 6) == 0) {
 		sim_mutations.which = SIM_MUTATE_STORY;
-		return true;
+		return sim_mutations_have_story(text + 6);
 	}
 	if (strncmp(text, "cure:", 5) == 0) {
 		sim_mutations.which = SIM_MUTATE_CURE;

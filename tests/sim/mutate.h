@@ -157,6 +157,9 @@ static inline bool sim_mutations_allow_data(void)
 /* "stale-read" and so on, "cure:NUMBER" or "story:NAME". */
 bool sim_mutations_parse(const char *text);
 
+/* Returns whether mutate_stories.c has the fault "story:NAME" for this name. */
+bool sim_mutations_have_story(const char *story);
+
 struct sim_cluster;
 
 /* Whom what is applied is told, and with how many entries kept behind a snapshot. */

@@ -18,6 +18,24 @@
 
 #include <string.h>
 
+static const char *const stories[] = {"remove-needed-voter", "remove-while-shrinking",
+	"remove-while-growing", "remove-while-founding", "leave-old-map", "remove-while-promoting",
+	"remove-undone-by-crash", "leave-uncommitted", "replaced-founder", "offer-before-open",
+	"rebuilt-idle-group", "answer-to-former-run", "retry-refused", "one-time",
+	"unrecorded-snapshots", "start-with-full-log", "space-returns", "space-after-join",
+	"endless-install", "two-snapshot-files", "same-snapshot-name", "lost-disk",
+	"lost-disk-joiner", "dead-connection", "spreading-watch", "watch-below-floor"};
+
+bool sim_mutations_have_story(const char *story)
+{
+	for (size_t i = 0; i < sizeof stories / sizeof stories[0]; i++) {
+		if (strcmp(story, stories[i]) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static bool is_planted(const char *story)
 {
 	return sim_mutations.which == SIM_MUTATE_STORY &&

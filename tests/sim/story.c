@@ -2,6 +2,7 @@
 #include "story.h"
 
 #include "core/base/log.h"
+#include "mutate.h"
 #include "sim/world/memory.h"
 #include "stage.h"
 #include "../support/script.h"
@@ -9,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define LINE_SIZE 512
 
@@ -24,6 +26,17 @@ static void on_log(int level, const char *component, const char *message, void *
 {
 	if (story.stage != NULL) {
 		sim_tell(&story.stage->world, NULL, "  %s", message);
+	}
+}
+
+/* A judge or an answer has shown the planted fault, if there is one. A faulty member need not end
+ * cleanly, so nothing is cleaned up or checked for leaks. */
+static void succeed_if_planted(const char *how)
+{
+	if (sim_mutations.text != NULL) {
+		printf("the planted fault %s is found: %s\n", sim_mutations.text, how);
+		(void)fflush(stdout);
+		_exit(0);
 	}
 }
 
@@ -44,6 +57,11 @@ static void run_command(char *line)
 		ok = sim_stage_do(story.stage, line, answer, sizeof answer);
 	}
 	if (!ok) {
+		if (story.stage->world.failed) {
+			succeed_if_planted(story.stage->world.failure);
+		} else if (answer[0] != '\0' && strcmp(answer, "not understood") != 0) {
+			succeed_if_planted(answer);
+		}
 		script_fail("the command fails: %s. %s", answer,
 			story.stage->world.failed ? story.stage->world.failure : "");
 	}
@@ -95,6 +113,10 @@ static bool write_file(const char *path, const char *text)
 
 static int compare(const char *path, bool update, const char *should, const char *is)
 {
+	if (strcmp(should, is) == 0 && sim_mutations.text != NULL) {
+		printf("the planted fault %s was not found\n", sim_mutations.text);
+		return 1;
+	}
 	if (strcmp(should, is) == 0) {
 		return 0;
 	}
@@ -102,6 +124,7 @@ static int compare(const char *path, bool update, const char *should, const char
 		return write_file(path, is) ? 0 : 2;
 	}
 	tell_difference(path, should, is);
+	succeed_if_planted("an answer differs");
 	return 1;
 }
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Scripted runs: lines that begin with "> " are done, what is told of them is
- * held against the lines that follow.
+ * held against the lines that follow. With a planted fault, a run succeeds only if a judge fails
+ * or an answer is unexpected.
  */
 #ifndef SIM_STORY_H
 #define SIM_STORY_H
