@@ -2,7 +2,7 @@
 #include "conditions.h"
 
 #include "address.h"
-#include "cluster/group/clone.h"
+#include "cluster/group/clone_v5.h"
 #include "cluster/member/impl.h"
 
 static uint64_t now_of(const struct sim_conditions *conditions)

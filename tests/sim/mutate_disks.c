@@ -2,7 +2,7 @@
 /* The planted faults of disks that go back; see mutate.h. */
 #include "mutate.h"
 
-#include "cluster/group/clone.h"
+#include "cluster/group/clone_v5.h"
 #include "cluster/group/group.h"
 #include "cluster/raft/guard_impl.h"
 

@@ -89,7 +89,7 @@ struct blx__group_info {
 
 	/* In the system group: how often a voter has shown that this member's log lacks entries
 	 * which another host may have stored, and that count when such a host was last known to be
-	 * fenced (group/clone.h). */
+	 * fenced (group/clone_v5.h). */
 	uint64_t rollbacks;
 	uint64_t rollbacks_fenced;
 

@@ -15,7 +15,7 @@
 #ifndef BLX_GROUP_ROLLBACK_H
 #define BLX_GROUP_ROLLBACK_H
 
-#include "cluster/group/clone.h"
+#include "cluster/group/clone_v5.h"
 #include "cluster/group/io/io_meta.h"
 #include "cluster/raft/members.h"
 

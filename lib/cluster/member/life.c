@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How a member is opened, started, run and freed. end.c stops it. */
-#include "cluster/group/clone.h"
+#include "cluster/group/clone_v5.h"
 #include "cluster/group/divergence.h"
 #include "cluster/member/impl.h"
 #include "cluster/member/pilot.h"

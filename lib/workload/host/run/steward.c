@@ -7,7 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "core/os/suspension.h"
-#include "cluster/group/clone.h"
+#include "cluster/group/clone_v5.h"
 #include "cluster/group/group.h"
 #include "store/record/cluster/failover_times.h"
 #include "workload/host/run/workloads.h"

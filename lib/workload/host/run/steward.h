@@ -124,7 +124,7 @@ struct blx__lease_facts blx__steward_lease_facts(const struct blx__steward *stew
 /* Call on each tick. has_primary: a leader is known, and the cluster is the primary. */
 void blx__steward_note_fault(struct blx__steward *steward, bool has_primary);
 
-/* In steward_clone.c. Call on each tick. */
+/* In steward_v5.c. Call on each tick. */
 void blx__steward_await_original(struct blx__steward *steward);
 
 /* In steward_lag.c. Call on each tick. */

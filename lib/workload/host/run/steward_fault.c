@@ -3,7 +3,7 @@
  */
 #include "workload/host/run/steward.h"
 
-#include "cluster/group/clone.h"
+#include "cluster/group/clone_v5.h"
 #include "cluster/group/group.h"
 #include "cluster/group/io/disk.h"
 #include "core/base/assert.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cluster/group/clone.h"
+#include "cluster/group/clone_v5.h"
 
 #include "cluster/group/impl.h"
 #include "cluster/group/io/io_impl.h"

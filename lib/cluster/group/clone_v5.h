@@ -5,8 +5,8 @@
  * sooner, so a file in the data directory carries the suspicion over a restart. Each function takes
  * the system group. Loop thread only.
  */
-#ifndef BLX_GROUP_CLONE_H
-#define BLX_GROUP_CLONE_H
+#ifndef BLX_GROUP_CLONE_V5_H
+#define BLX_GROUP_CLONE_V5_H
 
 #include "core/base/error.h"
 #include "core/os/env.h"
