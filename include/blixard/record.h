@@ -195,6 +195,8 @@ enum blx_record_kind {
 	 *	lease_epoch      integer: increases when the leader fences the silent host of
 	 *	                 sharded services. The host runs none with a lower one
 	 *	fenced_stop      ms: the longest stop_agreed that this fence has waited for
+	 *	lease_boot       integer: stands for the one boot of the host that gets its
+	 *	                 lease; 0: none so far. Written by members
 	 *	lagging_group    integer: a group of sharded services in which the host's replica
 	 *	                 lags, so that none of its services counts as ready; 0: none.
 	 *	                 Written by its member

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Host 4 is a clone of host 3, and takes its place while the original's service still runs. Then the
-# original returns in the same way. The service never runs on both.
+# original returns in the same way. The service never runs on both, although both hosts have one
+# kernel, and so one boot id.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/hosts.sh"
@@ -15,12 +16,11 @@ takes_over() { # FROM TO
 	host_in "$1" systemctl stop blixard
 	host_in "$2" systemctl restart blixard
 	host_ready "$2"
-	[ "$2" != 3 ] || host_in 3 systemctl restart blixard # its log has caught up, so only it can know
+	[ "$2" != 3 ] || host_in 3 systemctl restart blixard # that does not end the wait
 	until_true 90 beats_on "$2"
 	"$(dirname "$0")/beats.py" "$dir/beats" || fail "there were two"
-	grep -q "has no host lease: its disk went back, or it is a clone" "$dir/h$2.log" || fail "host $2 gave no cause"
+	grep -q "has no host lease: it has crashed, or it is a clone" "$dir/h$2.log" || fail "host $2 gave no cause"
 	until_true 30 b svc status web
-	until_true 30 test ! -e "$dir/h$2/state/data/went-back"
 }
 index_of() { host_on "$1" cluster status -o json | jq .applied_index; }
 is_current() { [ "$(index_of 3)" = "$(index_of 1)" ]; }

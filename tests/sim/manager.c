@@ -455,6 +455,7 @@ static void lose_units(struct sim_manager *manager)
 			blx__container_of(manager->messages.next, struct sim_message, link));
 	}
 	manager->is_off = true;
+	manager->env->boots++;
 	sim_event_cancel(sim_manager_world(manager), &manager->shutdown.poll);
 	sim_jobs_lose(manager);
 	sim_guard_lose(manager);

@@ -237,6 +237,7 @@ static int open_and_begin(struct sim_member *member, blx_error *error)
 		return blx__error_set(error, BLX_ENOMEM, "add the modules: out of memory");
 	}
 	if (sim_plan_has_units(plan)) {
+		service->migration->steward.boot.kernel = sim_env_boot_id(&member->env);
 		blx__service_use_units(service, &member->manager.units);
 		service->migration->steward.agent.own_address = member->address; /* listeners.h */
 		service->migration->steward.agent.data_dirs = &member->data_helper.dirs;

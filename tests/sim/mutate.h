@@ -133,7 +133,8 @@ enum sim_mutation {
 	SIM_MUTATE_NO_RESET,       /* a host that may still write is not reset */
 	SIM_MUTATE_SENT_DATA,      /* a rollback returns to a sent copy after the target has run */
 	SIM_MUTATE_HASTY_RESTORE,  /* a restored cluster does not wait for the old one's leases */
-	SIM_MUTATE_BLIND_CLONE,    /* a host whose disk went back does not wait for its original */
+	SIM_MUTATE_ONE_BOOT,       /* all boots of a member's directory have the same id */
+	SIM_MUTATE_BLIND_CLONE,    /* the leader gives a lease to another boot without a fence */
 	SIM_MUTATE_STORY,          /* the rule of one story is left out: mutate_stories.c */
 	SIM_MUTATE_CURE            /* of the guard's cures some are left out */
 };

@@ -90,7 +90,7 @@ static const char usage[] =
 	"                   hasty-version idle-lease heard-host any-carrier no-kept-list\n"
 	"                   sticky-address empty-data old-data no-commit no-reset sent-data\n"
 	"                   (with --site)\n"
-	"                   hasty-restore blind-clone (with --site and their scenarios)\n"
+	"                   hasty-restore one-boot blind-clone (with --site, in scenarios)\n"
 	"                   any-epoch no-lapse no-doubt (with --services --groups)\n"
 	"                   untold-lag (with --site --groups)\n"
 	"                   no-uses (with --crowd 40 --groups)\n"

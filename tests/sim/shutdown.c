@@ -8,6 +8,7 @@
 #include "meddler.h"
 #include "sim/world/memory.h"
 #include "store/record/table/fields.h"
+#include "workload/member/module.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -40,6 +41,18 @@ static void check_handed_over(struct sim_member *member)
 	free(service);
 }
 
+/* Or the next boot would wait for a fence. A host that was still waiting has nothing to end. */
+static void check_boot_ended(struct sim_member *member)
+{
+	const struct blx__steward *steward = &blx__migration_add(member->node)->steward;
+
+	if (steward->recorded_boot == steward->boot.id && steward->agent.lease_until_ns != 0 &&
+		steward->boot.state != BLX__BOOT_ENDED) {
+		sim_fail(member->env.world,
+			"%s shuts down without faults, and has not ended its boot", member->name);
+	}
+}
+
 static void member_stop(struct sim_member *member, struct sim_event *event)
 {
 	bool must_wait;
@@ -59,6 +72,7 @@ static void member_stop(struct sim_member *member, struct sim_event *event)
 	}
 	if (member->manager.shutdown.is_judged) {
 		check_handed_over(member);
+		check_boot_ended(member);
 	}
 	sim_member_stop(member);
 }

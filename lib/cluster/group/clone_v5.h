@@ -4,6 +4,9 @@
  * (group/rollback.h) until the other host must have stopped its services. The log catches up much
  * sooner, so a file in the data directory carries the suspicion over a restart. Each function takes
  * the system group. Loop thread only.
+ *
+ * From cluster version 6 on, a host lease belongs to a boot, and the host ends the suspicion at
+ * once.
  */
 #ifndef BLX_GROUP_CLONE_V5_H
 #define BLX_GROUP_CLONE_V5_H

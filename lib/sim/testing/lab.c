@@ -135,6 +135,7 @@ static int add_driver(const struct blx__lab *lab, struct blx__node *node,
 					 blx__overseer_host(&migration->overseer, &host) != 0)) {
 		return blx__error_set(error, BLX_ENOMEM, "add a driver: out of memory");
 	}
+	migration->steward.boot.kernel = sim_env_boot_id(sim_env_current());
 	rv = blx__steward_add_driver(&migration->steward, opts, error);
 	if (rv == 0) {
 		migration->steward.workloads->polls_reports = !lab->is_virtual;
@@ -152,7 +153,7 @@ int blx__lab_add_driver(
 		return blx__error_set(
 			error, BLX_ECONNECT, "add a driver: %s does not run", member->name);
 	}
-	sim_env_enter(&member->env, false);
+	sim_env_enter(&member->env, true);
 	rv = add_driver(lab, member->node, opts, error);
 	sim_env_leave(&member->env);
 	if (rv == 0) {

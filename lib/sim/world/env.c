@@ -350,6 +350,7 @@ void sim_env_end(struct sim_env *env, enum sim_end how)
 	sim_disk_end_process(&env->disk);
 	if (how == SIM_END_POWER) {
 		sim_disk_lose_power(&env->disk);
+		env->boots++;
 	}
 	sim_owner_drop(&env->owner);
 	env->paused_until_ns = 0;

@@ -52,6 +52,7 @@ struct sim_env {
 	struct sim_queue queues[BLX__QUEUE_COUNT];
 
 	uint64_t paused_until_ns;
+	uint32_t boots; /* how often the host has lost its power, or has shut down */
 
 	/* Called after each time it ran. May be NULL. */
 	void (*after)(struct sim_env *env, void *data);
@@ -63,6 +64,12 @@ struct sim_env *sim_env_current(void);
 
 void sim_env_init(struct sim_env *env, struct sim_net *net, unsigned number, const char *name);
 void sim_env_finish(struct sim_env *env);
+
+/* Returns what stands for the kernel's boot id: it differs for each boot of each host. */
+static inline uint64_t sim_env_boot_id(const struct sim_env *env)
+{
+	return (uint64_t)(env->host.number + 1) << 32 | env->boots;
+}
 
 /* Enters it, or has the event come again when it is not paused any more. */
 bool sim_env_wake(struct sim_env *env, struct sim_event *event);

@@ -153,6 +153,11 @@ static bool migration_stop(struct blx__module *module, void (*cb)(void *data), v
 	return true;
 }
 
+static bool migration_is_idle(struct blx__module *module)
+{
+	return migration_of(module)->steward.boot.state != BLX__BOOT_ENDING;
+}
+
 static void migration_release_program(struct blx__module *module)
 {
 	struct blx__workloads *workloads = migration_of(module)->steward.workloads;
@@ -198,6 +203,7 @@ static const struct blx__module_ops module_ops = {
 	.delays_stop = migration_delays_stop,
 	.hand_over_result = migration_hand_over_result,
 	.stop = migration_stop,
+	.is_idle = migration_is_idle,
 	.release_program = migration_release_program,
 	.free = migration_free,
 };

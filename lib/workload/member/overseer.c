@@ -74,6 +74,13 @@ static const char *op_lease_fault(const char *name, void *data)
 	return blx__hosts_lease_fault(overseer->hosts, name);
 }
 
+static int64_t op_waiting_boot(const char *name, void *data)
+{
+	struct blx__overseer *overseer = data;
+
+	return blx__hosts_waiting_boot(overseer->hosts, name);
+}
+
 static const struct blx__silence *op_inherited(
 	const char *name, uint64_t *ret_received_ns, void *data)
 {
@@ -261,6 +268,7 @@ static const struct blx__reconcile_ops ops = {
 	.member = op_member,
 	.kept_ns = op_kept_ns,
 	.lease_fault = op_lease_fault,
+	.waiting_boot = op_waiting_boot,
 	.inherited = op_inherited,
 	.submit = op_submit,
 	.share = op_share,
@@ -361,6 +369,7 @@ static bool merge(const struct blx__host *host, struct blx__host *record)
 	bool zone = host->zone[0] != '\0' && strcmp(record->zone, host->zone) != 0;
 	bool lease = record->lease != host->lease;
 	bool member = record->member != host->member;
+	bool boot = record->lease_boot != host->lease_boot;
 	bool shutdown = record->shutting_down != host->shutting_down;
 	bool lag = record->lagging_group != host->lagging_group;
 	bool drivers = record->drivers_only != host->drivers_only ||
@@ -391,13 +400,14 @@ static bool merge(const struct blx__host *host, struct blx__host *record)
 	}
 	record->lease = host->lease;
 	record->member = host->member;
+	record->lease_boot = host->lease_boot;
 	record->shutting_down = host->shutting_down;
 	record->lagging_group = host->lagging_group;
 	record->drivers_only = host->drivers_only;
 	record->drivers_count = host->drivers_count;
 	memcpy(record->drivers, host->drivers, sizeof record->drivers);
 	return drivers || cpu || memory || capabilities || address || zone || lease || member ||
-	       shutdown || lag;
+	       boot || shutdown || lag;
 }
 
 static void on_written(int code, void *data, uint64_t number)
@@ -468,6 +478,7 @@ static void look_at_own(struct blx__overseer *overseer)
 	}
 	overseer->host->lease = blx__steward_lease_ms(overseer->steward);
 	overseer->host->member = (int64_t)blx__group_own_id(group);
+	overseer->host->lease_boot = blx__steward_boot_to_record(overseer->steward, record);
 	overseer->host->shutting_down = blx__steward_shuts_down(overseer->steward);
 	overseer->host->lagging_group = overseer->steward->lagging_group;
 	blx__steward_list_drivers(overseer->steward, overseer->host);
@@ -615,10 +626,11 @@ void blx__overseer_tick(struct blx__overseer *overseer)
 		(void)try_own(overseer);
 	} else if ((overseer->steward->units != NULL &&
 			   overseer->steward->length.recorded_ns == 0) ||
+		   blx__steward_may_claim_boot(overseer->steward) ||
 		   overseer->lagging_group != overseer->steward->lagging_group) {
-		/* No renewal counts while the record lacks the lease's length. A client may have
-		 * erased it, or this node may not have claimed the record yet. And while the record
-		 * lacks a lag, this host's services may wrongly count as ready. */
+		/* No renewal counts while the record lacks the lease's length or this boot. A
+		 * client may have erased it, or this node may not have claimed the record yet. And
+		 * while the record lacks a lag, this host's services may wrongly count as ready. */
 		blx__overseer_register(overseer);
 	}
 }

@@ -34,6 +34,7 @@ made_once=(
 	'file /run/(systemd/transient|blixard-data)$'
 	'file /run/blixard-agentd/([a-z-]+|(fence|once|repeated)/system|fence/system/\.guard.*)$'
 	'record /:(capacity|units)/n.$'
+	'file .*/boot-ended$'
 	# One for each unit with data until the next boot, and one for each address.
 	'file /run/blixard-data/(redis-server\.service|\w+\.lock)$'
 	"record /:uses/addresses/$floating\$"

@@ -129,6 +129,10 @@ echo "all hosts are off after $took ms"
 [ "$took" -le 25000 ] || fail "the shutdown hangs"
 for i in 1 2 3; do boot $i; done
 for name in "${moving[@]}" pinned; do until_true 90 runs 1 "$name"; done
+for i in 1 2 3; do
+	[ -s "$dir/h$i/state/data/boot-ended" ] || fail "host $i has not ended its boot"
+	! grep "it has crashed, or\|cannot read /proc" "$dir/h$i.log" || fail "host $i has waited for a fence"
+done
 
 for name in "${moving[@]}" pinned; do
 	[ "$(field 1 "$name" failures)" = 0 ] || fail "$name has failed: $(runs 1 "$name")"

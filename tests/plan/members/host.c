@@ -4,13 +4,20 @@
 #include "cluster/group/io/io.h"
 #include "cluster/raft/libraft.h"
 #include "core/base/assert.h"
+#include "core/base/format.h"
+#include "sim/world/inode.h"
 #include "systemd/member/module.h"
 
+#include <stddef.h>
 #include <string.h>
 
 #define PPM 1000000
 
 struct host hosts[HOSTS];
+struct host twin = {.active = BLX_UNIT_INACTIVE};
+unsigned host_starts;
+
+static struct sim_inode *twin_disk; /* owned; NULL: there is no twin */
 
 static struct host *current_host(void)
 {
@@ -51,6 +58,14 @@ static void stop_unit(struct host *host)
 	}
 }
 
+static void guard_step(struct host *host)
+{
+	if (boot_ns(host) >= host->guard_ns || host->shuts_down ||
+		host->active == BLX_UNIT_DEACTIVATING) {
+		stop_unit(host);
+	}
+}
+
 static int start_unit(struct host *host, const struct blx__unit_setup *setup)
 {
 	if (host->shuts_down) {
@@ -60,6 +75,7 @@ static int start_unit(struct host *host, const struct blx__unit_setup *setup)
 		return BLX_ESKIPPED;
 	}
 	host->stop_ms = setup->stop_timeout_ms;
+	host_starts += !host_has_process(host);
 	host_set_unit(host, BLX_UNIT_ACTIVE);
 	return 0;
 }
@@ -183,6 +199,58 @@ static void op_close(struct blx__units *units, void (*cb)(void *data), void *dat
 	blx__env_post(&host->member->env.env, &host->closing);
 }
 
+/* ---- machines ------------------------------------------------------------------- */
+
+static void machine_copy(struct host *to, const struct host *from)
+{
+	size_t at = offsetof(struct host, boot_id);
+
+	memcpy((char *)to + at, (const char *)from + at, sizeof *to - at);
+}
+
+void host_switch_off(struct host *host)
+{
+	static uint64_t boots;
+
+	machine_copy(host, &(struct host){.boot_id = ++boots, .active = BLX_UNIT_INACTIVE});
+}
+
+void host_clone(const struct host *host)
+{
+	host_twin_finish();
+	twin_disk = sim_inode_copy(host->member->env.disk.root);
+	twin.member = host->member; /* for its clock */
+	host_switch_off(&twin);
+}
+
+void host_exchange(struct host *host)
+{
+	struct sim_inode *disk = host->member->env.disk.root;
+	struct host machine = twin;
+
+	PRE(twin.member == host->member && host->member->node == NULL);
+
+	machine_copy(&twin, host);
+	machine_copy(host, &machine);
+	host->member->env.disk.root = twin_disk;
+	twin_disk = disk;
+}
+
+void host_twin_step(void)
+{
+	if (twin_disk != NULL) {
+		guard_step(&twin);
+	}
+}
+
+void host_twin_finish(void)
+{
+	if (twin_disk != NULL) {
+		sim_inode_unref(twin_disk);
+		twin_disk = NULL;
+	}
+}
+
 /* ---- the whole ------------------------------------------------------------------ */
 
 void host_suspend(struct host *host, uint64_t for_ns)
@@ -206,10 +274,7 @@ void host_step(struct host *host)
 		host->resumes_ns = 0;
 		sim_env_drift(env, PPM);
 	}
-	if (boot_ns(host) >= host->guard_ns || host->shuts_down ||
-		host->active == BLX_UNIT_DEACTIVATING) {
-		stop_unit(host);
-	}
+	guard_step(host);
 	if (host->member->node != NULL && !host->member->is_shutting) {
 		bool ends;
 
@@ -230,6 +295,7 @@ void host_step(struct host *host)
 struct blx__service_module *__real_blx__service_add(struct blx__node *node);
 struct blx__service_module *__wrap_blx__service_add(struct blx__node *node);
 uint64_t __wrap_blx__suspended_ns(struct blx__env *env);
+uint32_t __wrap_blx__format(void);
 void __real_blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame *frame);
 void __wrap_blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame *frame);
 
@@ -253,6 +319,7 @@ struct blx__service_module *__wrap_blx__service_add(struct blx__node *node)
 	}
 	host->units.ops = &ops;
 	host->member = sim_env_current()->data;
+	service->migration->steward.boot.kernel = host->boot_id + 1;
 	blx__service_use_units(service, &host->units);
 	return service;
 }
@@ -260,6 +327,14 @@ struct blx__service_module *__wrap_blx__service_add(struct blx__node *node)
 uint64_t __wrap_blx__suspended_ns(struct blx__env *env)
 {
 	return current_host()->suspended_ns;
+}
+
+uint32_t __wrap_blx__format(void)
+{
+	const struct sim_env *env = sim_env_current();
+	bool is_old = env != NULL && env->host.number < HOSTS && current_host()->format != 0;
+
+	return is_old ? current_host()->format : BLX__FORMAT;
 }
 
 void __wrap_blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame *frame)

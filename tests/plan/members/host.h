@@ -30,6 +30,12 @@ struct host {
 	void (*closed)(void *data);
 	void *closed_data;
 
+	uint32_t
+		format; /* the newest cluster version that its member supports; 0: this release's */
+
+	/* The machine, from here on. */
+	uint64_t boot_id; /* 0: its first boot */
+
 	/* The unit and its guard. Times are of the boot clock, which counts suspensions. */
 	int active; /* enum blx_unit_active */
 	uint32_t stop_ms;
@@ -49,6 +55,25 @@ struct host {
 };
 
 extern struct host hosts[HOSTS];
+
+/* A machine that was cloned from a host, or that such a clone has replaced. It has no network, and
+ * no member runs on it. */
+extern struct host twin;
+
+/* How often web has got a new process, on any machine. */
+extern unsigned host_starts;
+
+/* Ends all that runs on the machine. Its next start is another boot. */
+void host_switch_off(struct host *host);
+
+/* Makes twin a machine that is off, with a copy of the host's disk. */
+void host_clone(const struct host *host);
+
+/* Exchanges the host's machine and disk with those of twin. The host's member is down. */
+void host_exchange(struct host *host);
+
+void host_twin_step(void);
+void host_twin_finish(void);
 
 /* Lets systemd and the guard act once. Call it outside of the world's events, like the others. */
 void host_step(struct host *host);

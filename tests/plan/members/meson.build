@@ -3,8 +3,10 @@
 plan_members = executable('plan-members', files('host.c', 'story.c', '../period.c'),
   link_whole: [lib_testing], kwargs: member_args,
   link_args: testing_link_args +
-    ['-Wl,--wrap=blx__service_add,--wrap=blx__suspended_ns,--wrap=blx__io_on_frame'])
-foreach name : ['eviction-ends', 'lagging-host', 'shorter-lease-lapse',
-    'shorter-lease-restart', 'shutdown-after-start', 'suspension']
+    ['-Wl,--wrap=blx__service_add,--wrap=blx__suspended_ns,--wrap=blx__io_on_frame',
+      '-Wl,--wrap=blx__format'])
+foreach name : ['clone', 'clone-in-shutdown', 'clone-of-shutdown', 'clone-sharded', 'clone-version-5',
+    'crash-reboot', 'eviction-ends', 'lagging-host', 'reboot', 'reboot-of-all', 'rise-to-boots',
+    'shorter-lease-lapse', 'shorter-lease-restart', 'shutdown-after-start', 'suspension']
   test('plan-members-' + name, plan_members, args: [files(name + '.story')], suite: 'unit')
 endforeach

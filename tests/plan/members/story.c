@@ -3,9 +3,11 @@
  * Tells a story of three whole members, n1 to n3, and of their exclusive service "web". The form is
  * that of ../story.c. The operator and the facts use the public calls, on n1.
  *
- * In no story may web have a process on two hosts.
+ * In no story may web have a process on two machines.
  */
 #include "../period.h"
+#include "cluster/group/version.h"
+#include "cluster/member/module.h"
 #include "host.h"
 #include "sim/testing/cluster.h"
 #include "support/script.h"
@@ -55,7 +57,7 @@ static uint32_t member_of(const char *name)
 
 static unsigned count_processes(void)
 {
-	unsigned count = 0;
+	unsigned count = host_has_process(&twin);
 
 	for (unsigned i = 0; i < HOSTS; i++) {
 		count += host_has_process(&hosts[i]);
@@ -70,6 +72,7 @@ static void step(void)
 	for (unsigned i = 0; i < HOSTS; i++) {
 		host_step(&hosts[i]);
 	}
+	host_twin_step();
 	blx__cluster_leave(story.cluster);
 	if (count_processes() > 1) {
 		script_fail("web runs in two places");
@@ -117,6 +120,33 @@ static bool runs_nowhere(char **args)
 	return count_processes() == 0;
 }
 
+static bool runs_somewhere(char **args)
+{
+	return count_processes() == 1;
+}
+
+static bool has_process_on_twin(char **args)
+{
+	return host_has_process(&twin);
+}
+
+static bool has_started_once(char **args)
+{
+	return host_starts == 1 && count_processes() == 1;
+}
+
+static bool has_ended_member(char **args)
+{
+	return host_of(args[0])->member->is_shut;
+}
+
+static bool has_version(char **args)
+{
+	struct blx__group *group = blx__node_group(hosts[0].member->node);
+
+	return blx__group_version(group) == strtoul(args[0], NULL, 10);
+}
+
 static bool is_ready_only_running(char **args)
 {
 	return count_processes() == 1 || !is_ready();
@@ -142,6 +172,11 @@ static const struct {
 	{"web is not ready: ...", is_not_ready}, /* words of the cause, in their order */
 	{"web has a process on *", has_process_on},
 	{"web runs nowhere", runs_nowhere},
+	{"web runs somewhere", runs_somewhere},
+	{"web runs on the other machine", has_process_on_twin},
+	{"web has its first process", has_started_once},
+	{"the member of * has ended", has_ended_member},
+	{"the cluster version is *", has_version},
 };
 
 static void await(bool (*is_so)(char **args), char **args, struct period period)
@@ -238,6 +273,42 @@ static void restart_member(char **args)
 	must(blx_testcluster_restart(story.cluster, member_of(args[0]), &story.error));
 }
 
+static void upgrade_member(char **args)
+{
+	host_of(args[0])->format = (uint32_t)strtoul(args[1], NULL, 10);
+	restart_member(args);
+}
+
+static void power_off(char **args)
+{
+	must(blx_testcluster_power_off(story.cluster, member_of(args[0]), &story.error));
+	host_switch_off(host_of(args[0]));
+}
+
+static void reset(char **args)
+{
+	power_off(args);
+	restart_member(args);
+}
+
+static void clone_host(char **args)
+{
+	host_clone(host_of(args[0]));
+}
+
+/* The units of the replaced machine run on. */
+static void exchange(char **args)
+{
+	kill_member(args);
+	host_exchange(host_of(args[0]));
+	restart_member(args);
+}
+
+static void transfer(char **args)
+{
+	must(blx_leader_transfer(story.client, args[0], 0, &story.error));
+}
+
 static void suspend(char **args)
 {
 	host_suspend(host_of(args[0]), strtoull(args[1], NULL, 10) * SIM_MS);
@@ -288,17 +359,46 @@ static const struct script_command phrases[] = {
 	{"when an operator changes web by *", change}, /* fields, in JSON */
 	{"when the member of * is killed", kill_member},
 	{"when the member of * restarts", restart_member},
+	{"when the member of * is upgraded to version *", upgrade_member},
 	{"when the member of * loses its systemd", lose_systemd},
 	{"when the replicas on * lag", lag},
 	{"when the replicas on * catch up", catch_up},
 	{"when host * is suspended for * ms", suspend},
 	{"when host * shuts down", shut_down},
+	{"when host * is switched off", power_off},
+	{"when host * boots", reset},
+	{"when the disk of * is cloned to the other machine", clone_host},
+	{"when the other machine takes the place of *", exchange},
+	{"when * becomes the leader", transfer},
 	{"when * ms pass", pass},
 	{0},
 };
 
+static void create_cluster(void)
+{
+	blx_testcluster_opts opts = BLX_TESTCLUSTER_OPTS_INIT;
+
+	opts.members = HOSTS;
+	opts.flags = BLX_TESTCLUSTER_VIRTUAL_TIME;
+	story.error = (blx_error)BLX_ERROR_INIT;
+	must(blx_testcluster_create(&opts, &story.cluster, &story.error));
+	must(blx_testcluster_client(story.cluster, 1, NULL, &story.client, &story.error));
+}
+
 static void run_line(char **words, size_t count)
 {
+	char *args[SCRIPT_WORDS_SIZE];
+
+	if (story.cluster == NULL &&
+		script_matches("given the members support version *", words, args)) {
+		for (unsigned i = 0; i < HOSTS; i++) {
+			hosts[i].format = (uint32_t)strtoul(args[0], NULL, 10);
+		}
+		return;
+	}
+	if (story.cluster == NULL) {
+		create_cluster();
+	}
 	if (strcmp(words[0], "then") == 0 && count > 1) {
 		check(words + 1, count - 1);
 	} else {
@@ -308,18 +408,12 @@ static void run_line(char **words, size_t count)
 
 int main(int argc, char **argv)
 {
-	blx_testcluster_opts opts = BLX_TESTCLUSTER_OPTS_INIT;
-
 	if (argc != 2) {
 		fprintf(stderr, "usage: %s FILE.story\n", argv[0]);
 		return 2;
 	}
-	opts.members = HOSTS;
-	opts.flags = BLX_TESTCLUSTER_VIRTUAL_TIME;
-	story.error = (blx_error)BLX_ERROR_INIT;
-	must(blx_testcluster_create(&opts, &story.cluster, &story.error));
-	must(blx_testcluster_client(story.cluster, 1, NULL, &story.client, &story.error));
 	script_run(argv[1], run_line);
+	host_twin_finish();
 	blx_testcluster_free(story.cluster);
 	if (story.checks == 0) {
 		script_fail("nothing is checked");

@@ -44,6 +44,7 @@ static void recover_service(struct blx__service *service)
 static void recover_node(struct blx__host *node)
 {
 	node->lease = 0;
+	node->lease_boot = 0;
 	if (node->member != 0) {
 		node->member = BLX__MEMBER_RECOVERED;
 		node->gone = 1;

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a client may write of a node's lease and member. */
+/* What a client may write of a node's lease, member and boot. */
 #include "store/record/rule/rule_impl.h"
 
 #include "core/base/format.h"
 #include "core/base/time.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/service/on_node.h"
+
+static const struct blx__host none;
 
 /* A first start waits only for nodes with a lease. A member that is heard writes its lease again at
  * once, but a silent host may run the unit meanwhile. Older members apply such a write. */
@@ -16,14 +18,39 @@ static bool is_silent_host(const struct change *change, const struct blx__host *
 	       blx__setting_of(change->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_FITNESS;
 }
 
+/* Older members apply any write of the field. */
+static bool changes_boot(
+	const struct change *change, const struct blx__host *was, const struct blx__host *is_now)
+{
+	return is_now->lease_boot != was->lease_boot &&
+	       blx__setting_of(change->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_BOOTS;
+}
+
+/* Without a boot in the record, any boot may claim the lease at once. */
+static int check_boot(const struct change *change, const struct blx__host *is_now)
+{
+	bool may_run = true;
+	int rv;
+
+	if (is_now->lease_boot != 0) {
+		return blx__rule_refuse(
+			change, BLX_EPERM, "only members give a node's lease to a boot");
+	}
+	rv = change->scope == ALL ? blx__node_may_run(change->tree, change->name, &may_run) : 0;
+	return rv != 0 || !may_run
+		       ? rv
+		       : blx__rule_refuse(change, BLX_EPERM,
+				 "a service may be running there, and this record says under which "
+				 "boot: keep \"lease_boot\", or stop or move the service first");
+}
+
 /* The leader uses the lease to tell when a host must have stopped its services, and the
  * member to tell whose host it is. Only that member writes both. A client may only clear
  * them, and only when no service can run there. If a client creates the record, its lease
  * must not be shorter than the host.lease setting. */
-int blx__rule_check_host(
+static int check_lease(
 	const struct change *change, const struct blx__host *before, const struct blx__host *after)
 {
-	static const struct blx__host none;
 	const struct blx__host *was = before != NULL ? before : &none;
 	const struct blx__host *is_now = after != NULL ? after : &none;
 	int64_t setting =
@@ -55,4 +82,15 @@ int blx__rule_check_host(
 		       : blx__rule_refuse(change, BLX_EPERM,
 				 "a service may be running there, and the lease in this record "
 				 "says until when: stop or move the service first");
+}
+
+int blx__rule_check_host(
+	const struct change *change, const struct blx__host *before, const struct blx__host *after)
+{
+	const struct blx__host *is_now = after != NULL ? after : &none;
+	int rv = check_lease(change, before, after);
+
+	return rv == 0 && changes_boot(change, before != NULL ? before : &none, is_now)
+		       ? check_boot(change, is_now)
+		       : rv;
 }

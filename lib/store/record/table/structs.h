@@ -326,6 +326,7 @@ struct blx__host {
 	int shutting_down;   /* 1: the host shuts down, or has not booted since. Written by it. */
 	/* A group of sharded services in which the host lags; 0: none. Written by the host. */
 	int64_t lagging_group;
+	int64_t lease_boot; /* the only boot that gets the lease (host/run/boot.h); 0: none yet */
 	/* Of its member, which writes them: blixard/workload.h. */
 	size_t drivers_count;
 	char drivers[BLX_DRIVERS_MAX][BLX_DRIVER_NAME_SIZE];
@@ -351,7 +352,8 @@ struct blx__service_use {
 	char manager[24];
 	size_t ports_count; /* that it takes on the node */
 	struct blx__port ports[BLX__PORTS_MAX];
-	int floating; /* 1: they are at its floating address */
+	int floating;        /* 1: they are at its floating address */
+	int64_t stop_agreed; /* ms, of an exclusive service on host; 0: see its own record */
 	char *extra;
 };
 

@@ -75,6 +75,7 @@ static const struct blx__field node_fields[] = {
 		ADDED(BLX__FORMAT_FENCE_AGENTS)},
 	{OBJECT(struct blx__host, fencing, &fencing_record), ADDED(BLX__FORMAT_FENCE_AGENTS)},
 	{COUNTER(struct blx__host, lagging_group), ADDED(BLX__FORMAT_LAGGING_HOSTS)},
+	{COUNTER(struct blx__host, lease_boot), ADDED(BLX__FORMAT_BOOTS)},
 };
 
 static const struct blx__field use_fields[] = {
@@ -87,6 +88,7 @@ static const struct blx__field use_fields[] = {
 	{TEXT(struct blx__service_use, manager)},
 	{PORTS(struct blx__service_use, ports), ADDED(BLX__FORMAT_PROBES)},
 	{BOOL(struct blx__service_use, floating), ADDED(BLX__FORMAT_PROBES)},
+	{MS(struct blx__service_use, stop_agreed, DAY_MS), ADDED(BLX__FORMAT_BOOTS)},
 };
 
 const struct blx__record blx__use_record =

@@ -19,13 +19,17 @@ bool blx__lease_may_renew(const struct blx__lease_facts *facts)
 
 bool blx__lease_fault(const struct blx__lease_facts *facts, char ret_text[BLX__LEASE_FAULT_SIZE])
 {
-	if (!facts->has_lapsed ||
-		(!is_behind(facts) && !facts->owes_hold && !facts->may_be_clone)) {
+	if (!facts->has_lapsed || (!is_behind(facts) && !facts->owes_hold && !facts->awaits_fence &&
+					  !facts->may_be_clone)) {
 		return false;
 	}
 	if (is_behind(facts)) {
 		(void)snprintf(ret_text, BLX__LEASE_FAULT_SIZE, "%s",
 			facts->is_disk_full ? "its disk is full" : "its replica does not catch up");
+	} else if (facts->awaits_fence) {
+		(void)snprintf(ret_text, BLX__LEASE_FAULT_SIZE,
+			"it has crashed, or it is a clone; it waits until its previous boot can "
+			"run no service");
 	} else if (facts->may_be_clone) {
 		(void)snprintf(ret_text, BLX__LEASE_FAULT_SIZE,
 			"its disk went back, or it is a clone; it waits until no other host can "

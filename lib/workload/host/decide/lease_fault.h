@@ -25,7 +25,8 @@ struct blx__lease_facts {
 	bool is_disk_full;    /* the log accepts no entries */
 	bool owes_hold;       /* the last lease has not reached the guard */
 	bool is_resuming;     /* it has, but after a suspension the guard needs further ones */
-	bool may_be_clone;    /* another host may still run services under this node's lease */
+	bool awaits_fence; /* the lease belongs to another boot, until the leader has fenced it */
+	bool may_be_clone; /* below cluster version 6: another host may still have the lease */
 	const char *hold_error; /* why the last hold has failed; empty: it has not */
 };
 

@@ -142,6 +142,9 @@ struct blx__agent {
 	int64_t lease_epoch;             /* in the node's record, which has the next revision */
 	uint64_t node_revision;
 	int64_t node_member; /* in that record */
+	int64_t boot;        /* this one (run/boot.h) */
+	bool is_superseded;  /* the node's record names another boot, so no lease counts */
+	bool is_retired;     /* this boot ends, so no lease counts; set by host/shutdown */
 	uint64_t number;     /* of the last report */
 	struct blx__guard_time guard_time;
 	uint64_t hold_until_ns;                 /* of the last hold, which may be in flight */

@@ -16,9 +16,10 @@
  * after the claim, because systemd may still execute a late start of the run before. */
 static bool is_to_be_held(const struct blx__agent_entry *entry)
 {
-	return entry->watching && entry->refused.code == 0 && !entry->wish.shared &&
-	       entry->revision != 0 && !entry->has_former_unit && !entry->is_doubted &&
-	       !blx__agent_is_fenced(entry) && entry->wish.job_state != BLX__JOB_PENDING &&
+	return blx__agent_may_use_lease(entry->agent) && entry->watching &&
+	       entry->refused.code == 0 && !entry->wish.shared && entry->revision != 0 &&
+	       !entry->has_former_unit && !entry->is_doubted && !blx__agent_is_fenced(entry) &&
+	       entry->wish.job_state != BLX__JOB_PENDING &&
 	       (entry->wish.receiving ||
 		       (blx__agent_wish_is_to_run(&entry->wish) && !entry->wish.sending &&
 			       entry->driver->is_prepared(entry)));

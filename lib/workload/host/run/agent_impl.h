@@ -183,10 +183,16 @@ struct blx__agent_entry {
 struct blx__service *blx__agent_read(
 	const struct blx__agent_entry *entry, const struct blx__tree *tree);
 
+/* Returns whether the node's leases are for this boot. */
+static inline bool blx__agent_may_use_lease(const struct blx__agent *agent)
+{
+	return !agent->is_superseded && !agent->is_retired;
+}
+
 /* Returns whether this host's lease is valid, and the guard and the gate know its units. */
 static inline bool blx__agent_is_licensed(const struct blx__agent *agent)
 {
-	return agent->held && !agent->stands_down &&
+	return agent->held && !agent->stands_down && blx__agent_may_use_lease(agent) &&
 	       agent->lease_until_ns > agent->ops->mono_ns(agent->data);
 }
 

@@ -14,6 +14,7 @@
 #include "core/base/mem.h"
 #include "store/kv/path.h"
 #include "store/record/table/fields.h"
+#include "workload/leader/decide/boot.h"
 
 bool blx__agent_doubts(const struct blx__agent *agent, const uint8_t *key, size_t key_len)
 {
@@ -72,6 +73,8 @@ bool blx__agent_take_epoch(struct blx__agent *agent, const struct blx__tree *tre
 	struct blx__key key;
 	int64_t epoch = 0;
 	int64_t member = 0;
+	int64_t boot = 0;
+	bool is_superseded;
 	int rv = 0;
 
 	if (blx__key_child(of->what, of->dir, agent->node, &key, NULL) == 0) {
@@ -90,9 +93,13 @@ bool blx__agent_take_epoch(struct blx__agent *agent, const struct blx__tree *tre
 		}
 		epoch = info->lease_epoch;
 		member = info->member;
+		boot = blx__lease_boot_of(tree, info);
 		blx__free(info->extra);
 	}
-	agent->hold_due = agent->hold_due || epoch != agent->lease_epoch;
+	is_superseded = boot != 0 && boot != agent->boot;
+	agent->hold_due = agent->hold_due || epoch != agent->lease_epoch ||
+			  is_superseded != agent->is_superseded;
+	agent->is_superseded = is_superseded;
 	agent->units_due = agent->units_due || epoch != agent->lease_epoch;
 	agent->lease_epoch = epoch;
 	agent->node_member = member;

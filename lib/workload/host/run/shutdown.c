@@ -169,20 +169,31 @@ void blx__shutdown_watch(struct blx__shutdown *shutdown)
 
 /* ---- the stop of the member ------------------------------------------------------ */
 
+static bool is_silent(
+	struct blx__shutdown *shutdown, const struct blx__agent_entry *entry, uint64_t now)
+{
+	const struct blx__shutdown_probe *user = user_find(shutdown, entry->manager);
+	/* The handover itself renews the watch, which must then gate the unit. */
+	uint64_t patience_ns = entry->watching && !entry->known ? ANSWER_NS : PATIENCE_NS;
+
+	return !blx__agent_is_answered(entry) && now - entry->silent_ns >= patience_ns &&
+	       (user == NULL || !user->was_up);
+}
+
+/* Returns whether the service's record says that it may run here. */
+static bool is_here(const struct blx__agent_wish *wish)
+{
+	bool is_reported = wish->seen == BLX_SERVICE_STOPPED || wish->seen == BLX_SERVICE_FAILED;
+
+	return wish->owned || wish->left || (wish->here && !is_reported);
+}
+
 /* Returns whether the service waits for this host, and the host can still do its part. */
 static bool is_awaited(
 	struct blx__shutdown *shutdown, const struct blx__agent_entry *entry, uint64_t now)
 {
-	const struct blx__agent_wish *wish = &entry->wish;
-	const struct blx__shutdown_probe *user = user_find(shutdown, entry->manager);
-	bool is_reported = wish->seen == BLX_SERVICE_STOPPED || wish->seen == BLX_SERVICE_FAILED;
-	/* The handover itself renews the watch, which must then gate the unit. */
-	uint64_t patience_ns = entry->watching && !entry->known ? ANSWER_NS : PATIENCE_NS;
-	bool is_silent = !blx__agent_is_answered(entry) && now - entry->silent_ns >= patience_ns &&
-			 (user == NULL || !user->was_up);
-
-	return (wish->owned || wish->left || (wish->here && !is_reported)) && !is_silent &&
-	       !wish->is_suspended;
+	return is_here(&entry->wish) && !is_silent(shutdown, entry, now) &&
+	       !entry->wish.is_suspended;
 }
 
 /* Returns the longest stop timeout of the awaited services, in ms; 0: there are none. */
@@ -268,6 +279,82 @@ static bool is_leave_pending(struct blx__shutdown *shutdown, const struct blx__s
 	return awaits_cluster || has_runs || is_vote_needed(shutdown, view, now);
 }
 
+/* ---- the end of the boot --------------------------------------------------------- */
+
+/* Without a service manager, nothing outlives the member. Only a process that has had a lease, or
+ * stands down, knows all units of its host. */
+static bool may_retire(const struct blx__shutdown *shutdown, const struct blx__shutdown_view *view)
+{
+	const struct blx__agent *agent = shutdown->agent;
+
+	return view->boot != NULL && agent->found && !agent->lacks_own &&
+	       !agent->shards.has_doubts &&
+	       (!shutdown->target.is_down ||
+		       (is_leaving(shutdown) && shutdown->workloads->host_units == NULL));
+}
+
+/* Returns whether an exclusive unit may run, or may still pass its gate. */
+static bool may_run(const struct blx__agent_entry *entry, uint64_t now)
+{
+	bool is_down = blx__agent_is_down(entry) ||
+		       (entry->has_no_manager && !blx__agent_is_answered(entry));
+	bool may_start =
+		entry->start.busy || (entry->may_be_held && entry->agent->lease_until_ns > now);
+
+	return !entry->wish.shared && !entry->loser && entry->refused.code != BLX_EINVAL &&
+	       (is_here(&entry->wish) || entry->wish.receiving || entry->stray ||
+		       entry->inherited) &&
+	       (!is_down || may_start);
+}
+
+/* Returns whether the member's stop waits. A program's runs have had their time already. */
+static bool end_boot(
+	struct blx__shutdown *shutdown, const struct blx__shutdown_view *view, uint64_t now)
+{
+	struct blx__list *at;
+	bool has_units = false;
+
+	if (view->boot == NULL || view->boot->state != BLX__BOOT_RUNNING) {
+		return view->boot != NULL && view->boot->state == BLX__BOOT_ENDING &&
+		       now - shutdown->ended_ns < PATIENCE_NS;
+	}
+	blx__list_foreach (at, &shutdown->agent->entries) {
+		const struct blx__agent_entry *entry = entry_of(at);
+
+		if (!may_run(entry, now)) {
+			continue;
+		}
+		if (is_silent(shutdown, entry, now) ||
+			(entry->wish.is_workload && blx__agent_is_answered(entry) &&
+				!blx__agent_is_down(entry)) ||
+			now - shutdown->began_ns >= blx__shutdown_limit_ns(entry->wish.stop_ms)) {
+			return false;
+		}
+		has_units = true;
+	}
+	if (!has_units) {
+		shutdown->ended_ns = now;
+		blx__boot_end(view->boot, view->wake);
+	}
+	return true;
+}
+
+/* Call when the handover is over. Returns whether the member's stop waits. */
+static bool retire(
+	struct blx__shutdown *shutdown, const struct blx__shutdown_view *view, uint64_t now)
+{
+	struct blx__agent *agent = shutdown->agent;
+
+	if (!agent->is_retired && may_retire(shutdown, view)) {
+		agent->is_retired = true;
+		agent->hold_due = true;
+		agent->ops->wake(agent->data);
+	}
+	return agent->is_retired && !agent->ending && end_boot(shutdown, view, now);
+}
+
+/* ---- each step ------------------------------------------------------------------- */
+
 bool blx__shutdown_is_asked(const struct blx__shutdown *shutdown)
 {
 	return atomic_load(&shutdown->wait_until_ns) > OVER_NS;
@@ -292,8 +379,12 @@ void blx__shutdown_step(struct blx__shutdown *shutdown, const struct blx__shutdo
 		shutdown->is_given_up = true; /* the cluster has nothing to take */
 	}
 	waits = (!shutdown->target.is_down || is_leaving(shutdown)) && !agent->stands_down &&
-		!shutdown->is_given_up && is_handing_over(shutdown, view, now);
-	if (is_leaving(shutdown) ? is_leave_pending(shutdown, view, waits, now) : waits) {
+		!agent->is_retired && !shutdown->is_given_up &&
+		is_handing_over(shutdown, view, now);
+	if (is_leaving(shutdown) && !agent->is_retired) {
+		waits = is_leave_pending(shutdown, view, waits, now);
+	}
+	if (waits || retire(shutdown, view, now)) {
 		atomic_store(&shutdown->wait_until_ns, now + ANSWER_NS);
 	} else if (!shutdown->target.is_down || shutdown->target.is_answered ||
 		   !shutdown->target.is_watched || is_leaving(shutdown)) {

@@ -6,6 +6,9 @@
  * until the leader has taken each service and the agent has reported its stop. Both are the usual
  * steps, so a shutdown that is cut short at any point ends as a failover.
  *
+ * At last the member closes the gate, waits until its exclusive units are down, and ends its boot
+ * (run/boot.h). That needs no quorum.
+ *
  * A stop of the member alone hands nothing over, unless a driver has BLX_DRIVER_HANDS_OVER. The
  * steps are the same then, and the agent stops what the leader takes. Loop thread only, unless
  * noted.
@@ -14,6 +17,7 @@
 #define BLX_HOST_SHUTDOWN_H
 
 #include "workload/host/run/agent.h"
+#include "workload/host/run/boot.h"
 #include "systemd/units/unit.h"
 
 #include <stdatomic.h>
@@ -57,6 +61,7 @@ struct blx__shutdown {
 	bool is_unsaved;       /* runs had to end without a leader */
 	uint64_t began_ns;     /* when it saw that */
 	uint64_t connected_ns; /* when the host last had a leader and a lease */
+	uint64_t ended_ns;     /* when it began to record the end of the boot */
 	/* The member should run until then. 0: nobody wants to stop it. */
 	_Atomic uint64_t wait_until_ns;
 };
@@ -69,6 +74,8 @@ struct blx__shutdown_view {
 	bool is_removed;
 	uint64_t announced_at; /* revision of the node's record if it says shutting_down; else 0 */
 	uint64_t election_ns;
+	struct blx__boot *boot; /* borrowed, like the next; NULL: the node's record names another */
+	struct blx__post *wake; /* leads to the next step */
 };
 
 void blx__shutdown_init(struct blx__shutdown *shutdown, struct blx__agent *agent);

@@ -15,7 +15,7 @@
 #include "store/machine/region/region.h"
 #include "cluster/group/own_write.h"
 #include "workload/leader/loop/hosts.h"
-#include "workload/leader/decide/scene/scene.h"
+#include "workload/leader/decide/boot.h"
 #include "store/record/input/kept.h"
 #include "store/record/service/on_node.h"
 #include "store/record/cluster/settings.h"
@@ -201,8 +201,8 @@ static bool read_setting(struct blx__steward *steward)
 	return image != NULL;
 }
 
-/* Reads the length and an eviction in the node's record. The length is 0 if there is none or when
- * out of memory. A record of a previous member with the same name does not count. */
+/* Reads the length, the boot and an eviction in the node's record. The length is 0 if there is none
+ * or when out of memory. A record of a previous member with the same name does not count. */
 static void read_told(struct blx__steward *steward)
 {
 	const struct blx__identity *own = blx__group_info(steward->group)->identity;
@@ -210,9 +210,12 @@ static void read_told(struct blx__steward *steward)
 	uint64_t revision;
 
 	steward->length.recorded_ns = 0;
+	steward->recorded_boot = 0;
 	if (info != NULL && blx__hosts_record(steward->group, own->name, info, &revision)) {
 		if (info->member == (int64_t)own->id) {
 			steward->length.recorded_ns = (uint64_t)info->lease * BLX__NS_PER_MS;
+			steward->recorded_boot =
+				blx__lease_boot_of(blx__group_inside(steward->group).tree, info);
 			steward->agent.is_evicted = info->evicted != 0;
 		}
 		blx__free(info->extra);
@@ -273,6 +276,11 @@ int64_t blx__steward_lease_ms(struct blx__steward *steward)
 		return 0;
 	}
 	read_lease(steward);
+	if (blx__steward_is_other_boot(steward) && !blx__steward_may_claim_boot(steward) &&
+		steward->length.recorded_ns != 0) {
+		/* This process does not know the leases of that boot. */
+		return (int64_t)(steward->length.recorded_ns / BLX__NS_PER_MS);
+	}
 	lease_ns = blx__lease_length_to_record(
 		&steward->length, told_before(steward), steward->agent.begun_ns);
 	return (int64_t)(lease_ns / BLX__NS_PER_MS);
@@ -321,7 +329,11 @@ static void on_kept(struct blx__request *request, const struct blx__response *re
 	INVARIANT(!steward->confirmed);
 	steward->keeping = false;
 	blx__group_submit_done(steward->group);
-	if (response->code == 0 && !steward->is_reporting &&
+	/* A new leader may answer from an outdated record. */
+	if (response->code == BLX_EINUSE && blx__steward_is_other_boot(steward)) {
+		steward->is_refused = true;
+	}
+	if (response->code == 0 && !steward->is_reporting && !steward->agent.is_retired &&
 		!blx__clone_is_suspected(steward->group)) {
 		steward->confirmed = true;
 		steward->confirmed_revision = response->revision;
@@ -338,6 +350,29 @@ enum form {
 	FORM_HALTED,
 };
 
+/* loop/hosts.c has the layout. */
+static void encode_body(struct blx__steward *steward, enum form form)
+{
+	struct blx__group *group = steward->group;
+	struct blx__buf *body = &steward->body;
+	uint64_t generation = blx__machine_region(blx__group_machine(group))->generation;
+	bool has_boot = blx__steward_names_boot(steward);
+
+	blx__buf_reset(body);
+	blx__put_text(body, blx__group_own_name(group));
+	blx__put_u64(body, blx__group_own_id(group));
+	if (has_boot || form != FORM_RENEWAL) {
+		blx__put_u64(body, form == FORM_HALTED ? generation : 0);
+	}
+	if (has_boot || form == FORM_TRIAL) {
+		blx__put_text(body, "");
+	}
+	if (has_boot) {
+		blx__put_u8(body, form == FORM_TRIAL);
+		blx__put_u64(body, (uint64_t)steward->boot.id);
+	}
+}
+
 /* Returns false if out of memory. */
 static bool prepare(struct blx__steward *steward, uint64_t timeout_ns, enum form form)
 {
@@ -345,16 +380,7 @@ static bool prepare(struct blx__steward *steward, uint64_t timeout_ns, enum form
 
 	PRE(!steward->keeping);
 
-	blx__buf_reset(&steward->body);
-	blx__put_text(&steward->body, blx__group_own_name(group));
-	blx__put_u64(&steward->body, blx__group_own_id(group));
-	if (form == FORM_HALTED) {
-		blx__put_u64(
-			&steward->body, blx__machine_region(blx__group_machine(group))->generation);
-	} else if (form == FORM_TRIAL) {
-		blx__put_u64(&steward->body, 0);
-		blx__put_text(&steward->body, "");
-	}
+	encode_body(steward, form);
 	if (!blx__buf_ok(&steward->body)) {
 		return false;
 	}
@@ -418,8 +444,22 @@ static void renew(struct blx__steward *steward)
 	      now - steward->sent_ns >= lease_ns / ASKS_A_LEASE ||
 	      steward->length.renewed_ns + steward->length.granted_ns < now + lease_ns / 2;
 	steward->agent.lease_ns = lease_ns;
-	if (lease_ns != 0 && due && !steward->keeping && blx__lease_may_renew(&facts)) {
+	steward->is_claiming = blx__steward_awaits_claim(steward);
+	if (lease_ns != 0 && due && !steward->keeping && !steward->is_claiming &&
+		!steward->agent.is_retired && blx__lease_may_renew(&facts)) {
 		keep(steward, lease_ns, is_trial ? FORM_TRIAL : FORM_RENEWAL);
+	}
+}
+
+/* A clean reboot must not wait for another tick, so the first renewal follows the claim at once. */
+static void renew_after_claim(struct blx__steward *steward)
+{
+	struct blx__group *group = steward->group;
+
+	if (steward->is_claiming && steward->lease_due && !blx__group_info(group)->stopping &&
+		blx__group_has_leader(group) && !steward->agent.stands_down) {
+		read_lease(steward);
+		renew(steward);
 	}
 }
 
@@ -449,6 +489,7 @@ static void hand_over(struct blx__steward *steward)
 	struct blx__group *group = steward->group;
 	BLX__CLEANUP_FREE struct blx__host *info = blx__malloc(sizeof *info);
 	struct blx__shutdown_view view = {.group = group,
+		.wake = &steward->wake,
 		.can_announce = can_announce(steward),
 		.has_leader = blx__group_has_leader(group),
 		.is_removed = blx__group_info(group)->removed,
@@ -457,6 +498,7 @@ static void hand_over(struct blx__steward *steward)
 
 	if (info != NULL && blx__hosts_record(group, blx__group_own_name(group), info, &revision)) {
 		view.announced_at = info->shutting_down ? revision : 0;
+		view.boot = info->lease_boot == steward->boot.id ? &steward->boot : NULL;
 		blx__free(info->extra);
 	}
 	blx__shutdown_step(&steward->shutdown, &view);
@@ -488,6 +530,7 @@ void blx__steward_poll(struct blx__steward *steward)
 	}
 	take_effect(steward);
 	follow_role(steward);
+	renew_after_claim(steward);
 	if (steward->agent_due && blx__group_info(group)->caught_up && !defer_pass(steward)) {
 		const char *before = blx__env_does(blx__group_env(group), "agent");
 
@@ -621,6 +664,7 @@ void blx__steward_units(struct blx__steward *steward, struct blx__units *units)
 	steward->units = units;
 	blx__agent_init(&steward->agent, &ops, steward, units, blx__group_own_name(steward->group));
 	steward->agent.member = (int64_t)blx__group_own_id(steward->group);
+	blx__steward_open_boot(steward);
 	blx__cluster_id_text(
 		blx__group_info(steward->group)->identity->cluster_id, steward->agent.cluster);
 	if (blx__group_env(steward->group)->ops->run_two != NULL) {

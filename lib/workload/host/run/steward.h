@@ -4,7 +4,8 @@
  * host/agent under the lease, and answers questions about its units. Loop thread only.
  *
  * The leader must know how long to wait for a lease to expire, so the record of the node
- * contains the length (run/lease_length.h).
+ * contains the length (run/lease_length.h). The record also names the boot that the lease belongs
+ * to (run/boot.h).
  *
  * Unless the cluster is the primary, the host gets no lease. It stops its units, and then tells
  * the leader so again and again, because a leader keeps that only in memory (decide/halt.h).
@@ -16,6 +17,7 @@
 #include "workload/host/decide/halt.h"
 #include "workload/host/decide/lag.h"
 #include "workload/host/decide/lease_fault.h"
+#include "workload/host/run/boot.h"
 #include "workload/host/run/lease_length.h"
 #include "workload/host/run/rest.h"
 #include "workload/host/run/shutdown.h"
@@ -39,7 +41,7 @@ struct blx__steward_fault {
 	uint64_t told_ns;
 };
 
-/* The wait for the lease of another host with this member's identity. */
+/* Below cluster version 6: the wait for the lease of another host with this member's identity. */
 struct blx__steward_clone {
 	uint64_t awaited;  /* the member's count of rollbacks at since_ns */
 	uint64_t since_ns; /* this process has been connected to the leader since then */
@@ -70,6 +72,10 @@ struct blx__steward {
 	uint64_t lapses; /* leases that had expired when the next one came */
 	struct blx__steward_fault fault;
 	struct blx__steward_clone clone;
+	struct blx__boot boot;
+	int64_t recorded_boot; /* in the node's record; 0: none */
+	bool is_refused;       /* for another boot, and no lease has reached the guard since */
+	bool is_claiming;      /* a renewal waits until the record names this boot */
 
 	struct blx__lag lags[BLX__GROUPS_MAX];
 	unsigned lagging_group; /* for the node's record */
@@ -123,6 +129,20 @@ bool blx__steward_has_lapsed(const struct blx__steward *steward);
 struct blx__lease_facts blx__steward_lease_facts(const struct blx__steward *steward);
 /* Call on each tick. has_primary: a leader is known, and the cluster is the primary. */
 void blx__steward_note_fault(struct blx__steward *steward, bool has_primary);
+
+/* In steward_boot.c. Blocks. */
+void blx__steward_open_boot(struct blx__steward *steward);
+/* Returns whether the cluster version has boots. */
+bool blx__steward_names_boot(const struct blx__steward *steward);
+/* Returns whether this boot may write itself into the node's record now. */
+bool blx__steward_may_claim_boot(const struct blx__steward *steward);
+/* Returns whether renewals must wait for that write. */
+bool blx__steward_awaits_claim(const struct blx__steward *steward);
+/* Returns the value of lease_boot for a write that replaces this record of the node. */
+int64_t blx__steward_boot_to_record(
+	const struct blx__steward *steward, const struct blx__host *record);
+/* Returns whether the node's record names another boot. */
+bool blx__steward_is_other_boot(const struct blx__steward *steward);
 
 /* In steward_v5.c. Call on each tick. */
 void blx__steward_await_original(struct blx__steward *steward);

@@ -66,10 +66,10 @@ int blx__steward_add_driver(
 		table->node = blx__group_own_name(steward->group);
 		table->explain = blx__workload_explain;
 		table->data = steward->group;
+		steward->workloads = table;
 		if (steward->units == NULL) {
 			blx__steward_units(steward, &table->units);
 		}
-		steward->workloads = table;
 		steward->units = &table->units;
 		steward->agent.units = &table->units;
 	}

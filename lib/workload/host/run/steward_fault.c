@@ -10,6 +10,7 @@
 #include "core/base/format.h"
 #include "core/base/log.h"
 #include "store/record/cluster/settings.h"
+#include "workload/host/run/agent_impl.h"
 
 #include <string.h>
 
@@ -21,7 +22,7 @@ static bool has_lapsed(const struct blx__steward *steward, uint64_t lease_ns)
 	uint64_t until_ns =
 		agent->held_until_ns != 0 ? agent->held_until_ns : agent->begun_ns + lease_ns;
 
-	return (agent->hold_code != 0 && agent->hold_code != BLX_ECONNECT) ||
+	return steward->is_refused || (agent->hold_code != 0 && agent->hold_code != BLX_ECONNECT) ||
 	       blx__group_now_ns(steward->group) >= until_ns;
 }
 
@@ -47,6 +48,7 @@ struct blx__lease_facts blx__steward_lease_facts(const struct blx__steward *stew
 		.is_disk_full = blx__disk_is_full(group, blx__group_own_id(group)),
 		.owes_hold = blx__agent_owes_hold(&steward->agent),
 		.is_resuming = is_resuming(steward),
+		.awaits_fence = steward->is_refused && blx__steward_is_other_boot(steward),
 		.may_be_clone = blx__clone_is_suspected(steward->group),
 		.hold_error = steward->agent.hold_error};
 }
@@ -89,7 +91,7 @@ static void tell(struct blx__steward *steward)
 
 static bool is_just_renewed(const struct blx__steward *steward)
 {
-	return steward->agent.hold_code == 0 &&
+	return steward->agent.hold_code == 0 && !steward->is_refused &&
 	       blx__group_now_ns(steward->group) - steward->sent_ns < BLX__LEASE_FAULT_EVERY_NS;
 }
 
@@ -97,9 +99,11 @@ void blx__steward_note_fault(struct blx__steward *steward, bool has_primary)
 {
 	struct blx__steward_fault *fault = &steward->fault;
 	struct blx__group *group = steward->group;
-	struct blx__lease_facts facts = blx__steward_lease_facts(steward);
+	struct blx__lease_facts facts;
 	char text[BLX__LEASE_FAULT_SIZE] = "";
 
+	steward->is_refused = steward->is_refused && !blx__agent_is_licensed(&steward->agent);
+	facts = blx__steward_lease_facts(steward);
 	/* Without a leader no replica is current. A renewal takes a moment to reach the guard. */
 	if (!has_primary || (fault->text[0] == '\0' && is_just_renewed(steward))) {
 		return;

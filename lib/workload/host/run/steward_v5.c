@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
+ * For cluster versions up to 5, whose leases belong to no boot (run/boot.h), and from then until
+ * the node's record names one.
+ *
  * A member whose disk went back (group/rollback.h) may run on a clone of its host. The original
  * then runs the node's services until its last lease has been fenced. So this host takes no lease
  * for that long, and to the leader the node is as silent as a lost one.
@@ -54,7 +57,9 @@ void blx__steward_await_original(struct blx__steward *steward)
 		return;
 	}
 	now = blx__group_now_ns(steward->group);
-	if (clone->awaited != rollbacks || !reaches_leader(steward->group)) {
+	if (steward->recorded_boot != 0) {
+		blx__clone_clear(steward->group);
+	} else if (clone->awaited != rollbacks || !reaches_leader(steward->group)) {
 		*clone = (struct blx__steward_clone){.awaited = rollbacks, .since_ns = now};
 	} else if (is_fenced(steward, now - clone->since_ns)) {
 		blx__clone_clear(steward->group);

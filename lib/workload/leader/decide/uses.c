@@ -3,6 +3,7 @@
  * them.
  */
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/mem.h"
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/scene/scene_index.h"
@@ -45,6 +46,16 @@ static void write_use(struct blx__hand *hand, const struct blx__service_use *use
 	blx__hand_note(hand, rv);
 }
 
+/* For decide/boot.h. The digest omits it, so that uses of older cluster versions stay right. */
+static int64_t stop_to_use(const struct blx__hand *hand, const struct blx__service_use *use)
+{
+	bool is_needed =
+		use->host[0] != '\0' && !hand->service->shared &&
+		blx__setting_of(hand->scene->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_BOOTS;
+
+	return is_needed ? blx__stop_agreed_ms(hand->service) : 0;
+}
+
 void blx__hand_use(struct blx__hand *hand)
 {
 	const struct blx__scene_use *stored = use_named(hand->scene, hand->name);
@@ -58,12 +69,14 @@ void blx__hand_use(struct blx__hand *hand)
 		if (hand->scene->has_use_ports) {
 			blx__use_add_ports(&use, hand->service);
 		}
+		use.stop_agreed = stop_to_use(hand, &use);
 	}
 	digest = blx__use_digest(&use);
 	/* The scene may have an old use. It has the service as the step depends on it. */
 	if ((stored != NULL ? stored->digest : 0) != digest ||
 		(stored != NULL && stored->ports_digest != blx__use_ports_digest(&use)) ||
-		(is_sharded && (before == NULL || before->use_digest != digest))) {
+		(is_sharded && (before == NULL || before->use_digest != digest)) ||
+		(use.stop_agreed != 0 && before->stop_agreed != use.stop_agreed)) {
 		write_use(hand, &use);
 	}
 }

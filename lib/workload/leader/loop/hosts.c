@@ -6,6 +6,7 @@
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "workload/host/decide/lease_fault.h"
+#include "workload/leader/decide/boot.h"
 #include "store/machine/region/region.h"
 #include "store/record/cluster/fence_agent.h"
 #include "store/record/table/names.h"
@@ -15,6 +16,11 @@
 
 /* A host repeats its cause. One that has missed this many repetitions may be dead by now. */
 #define FAULT_REPEATS 5
+
+/* A host without a lease asks on each tick. */
+#define WAITING_NS (FAULT_REPEATS * BLX__LEASE_FAULT_EVERY_NS)
+
+#define BOOT_MAX   (INT64_C(1) << 53) /* of the field in the record */
 
 void blx__hosts_init(struct blx__hosts *hosts, struct blx__group *group)
 {
@@ -82,6 +88,16 @@ const char *blx__hosts_lease_fault(struct blx__hosts *hosts, const char *name)
 		       : NULL;
 }
 
+int64_t blx__hosts_waiting_boot(struct blx__hosts *hosts, const char *name)
+{
+	const struct blx__host_kept *host = host_of(hosts, name, false);
+
+	return host != NULL && host->waiting_boot != 0 &&
+			       blx__group_now_ns(hosts->group) - host->waiting_ns < WAITING_NS
+		       ? host->waiting_boot
+		       : 0;
+}
+
 /* ---- transactions that take something from a host -------------------------------- */
 
 bool blx__hosts_take(struct blx__hosts *hosts, const char *name)
@@ -110,12 +126,16 @@ void blx__hosts_taken(struct blx__hosts *hosts, const char *name, int code)
 
 /* ---- a cluster that is not the primary -------------------------------------------- */
 
+/* Another boot cannot tell what the boot with the lease runs. */
 static bool has_reported(const char *name, void *data)
 {
 	struct blx__hosts *hosts = data;
 	const struct blx__host_kept *host = host_of(hosts, name, false);
 
-	return host != NULL && host->halted_in == hosts->generation;
+	return host != NULL && host->halted_in == hosts->generation &&
+	       blx__halt_has_expired(&hosts->halt, blx__group_inside(hosts->group).tree,
+		       host->halted_lease_ms,
+		       (int64_t)(blx__group_now_ns(hosts->group) - hosts->generation_ns));
 }
 
 bool blx__hosts_are_halted(struct blx__hosts *hosts)
@@ -154,13 +174,17 @@ static bool refuse_unless_primary(struct blx__hosts *hosts, struct blx__request 
 
 /* The body of a BLX__OP_HOST_KEEP. A renewal ends after the id, and clears the fault that the host
  * has reported. A renewal with halted_in 0 and an empty fault leaves that fault in force: the host
- * does not know yet whether it can use the lease. */
+ * does not know yet whether it can use the lease.
+ *
+ * From cluster version 6 on, renewals and reports of a halt have all these fields, and then u8
+ * keeps_fault and u64 boot. */
 struct body {
 	char name[BLX_NAME_SIZE];
 	uint64_t id;
 	uint64_t halted_in;
 	char fault[BLX__LEASE_FAULT_SIZE];
 	bool keeps_fault;
+	int64_t boot; /* 0: the request names none */
 };
 
 static bool body_decode(const struct blx__request *request, struct body *ret_body)
@@ -173,12 +197,21 @@ static bool body_decode(const struct blx__request *request, struct body *ret_bod
 	body.halted_in = blx__reader_left(&reader) > 0 ? blx__get_u64(&reader) : 0;
 	if (blx__reader_left(&reader) > 0) {
 		fault = blx__get_text(&reader, sizeof body.fault - 1);
-		if (fault == NULL || body.halted_in != 0) {
+		if (fault == NULL) {
 			return false;
 		}
 		body.keeps_fault = fault[0] == '\0';
 		memcpy(body.fault, fault, strlen(fault));
 		blx__text_cut_whole(body.fault);
+	}
+	if (blx__reader_left(&reader) > 0) {
+		body.keeps_fault = blx__get_u8(&reader) != 0;
+		body.boot = (int64_t)blx__get_u64(&reader);
+		if (body.boot <= 0 || body.boot > BOOT_MAX || body.fault[0] != '\0') {
+			return false;
+		}
+	} else if (fault != NULL && body.halted_in != 0) {
+		return false;
 	}
 	if (!blx__reader_done(&reader) || name == NULL || name[0] == '\0') {
 		return false;
@@ -188,13 +221,46 @@ static bool body_decode(const struct blx__request *request, struct body *ret_bod
 	return true;
 }
 
+/* What the node's record says of a request. */
+struct standing {
+	/* The record is that of this member's node, and the node is not evicted. The host of a
+	 * previous member with the same name may still run the services of the record. A host that
+	 * is being powered off may only report that it is halted. */
+	bool is_known;
+	bool is_other_boot; /* the lease belongs to another boot */
+	int64_t lease_ms;
+};
+
+static struct standing standing_of(struct blx__group *group, const struct body *body)
+{
+	BLX__CLEANUP_FREE struct blx__host *info = blx__malloc(sizeof *info);
+	uint64_t revision;
+	int64_t boot;
+
+	if (info == NULL || !blx__hosts_record(group, body->name, info, &revision)) {
+		return (struct standing){.is_known = false};
+	}
+	blx__free(info->extra);
+	boot = blx__lease_boot_of(blx__group_inside(group).tree, info);
+	return (struct standing){
+		.is_known = !info->evicted && (uint64_t)info->member == body->id &&
+			    blx__group_member_id(group, body->name) == body->id &&
+			    (body->halted_in != 0 || !blx__fencing_bars_lease(&info->fencing)),
+		.is_other_boot = boot != 0 && boot != body->boot,
+		.lease_ms = info->lease > 0 ? info->lease : BLX__LEASE_MAX_MS};
+}
+
 /* Takes a request that asks for no lease. False: it is a renewal. */
-static bool take_report(
-	struct blx__hosts *hosts, struct blx__host_kept *host, const struct body *body)
+static bool take_report(struct blx__hosts *hosts, struct blx__host_kept *host,
+	const struct body *body, const struct standing *standing)
 {
 	if (body->halted_in != 0) {
 		host->halted_in = body->halted_in;
+		host->halted_lease_ms = standing->is_other_boot ? standing->lease_ms : 0;
 		return true;
+	}
+	if (standing->is_other_boot && body->fault[0] == '\0') {
+		return false;
 	}
 	hosts->has_news = hosts->has_news || host->kept_ns == 0;
 	if (body->keeps_fault) {
@@ -206,21 +272,16 @@ static bool take_report(
 	return body->fault[0] != '\0';
 }
 
-/* Returns whether the record is that of this member's node and the node is not evicted. The
- * host of a previous member with the same name may still run the services of the record. A host
- * that is being powered off may only report that it is halted. */
-static bool is_to_be_kept(struct blx__group *group, const struct body *body)
+/* The request renews nothing, so the wait for the boot with the lease goes on (decide/boot.h). */
+static void refuse_boot(struct blx__hosts *hosts, struct blx__host_kept *host,
+	const struct body *body, struct blx__request *request)
 {
-	BLX__CLEANUP_FREE struct blx__host *info = blx__malloc(sizeof *info);
-	uint64_t revision;
-	bool ok = info != NULL && blx__hosts_record(group, body->name, info, &revision);
-
-	if (ok) {
-		blx__free(info->extra);
-	}
-	return ok && !info->evicted && (uint64_t)info->member == body->id &&
-	       blx__group_member_id(group, body->name) == body->id &&
-	       (body->halted_in != 0 || !blx__fencing_bars_lease(&info->fencing));
+	hosts->has_news = hosts->has_news || host->waiting_boot != body->boot;
+	host->waiting_boot = body->boot;
+	host->waiting_ns = blx__group_now_ns(hosts->group);
+	blx__request_fail(request, BLX_EINUSE,
+		"renew the host lease of %s: another boot has it, and may still run services",
+		body->name);
 }
 
 void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
@@ -229,7 +290,7 @@ void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
 	struct blx__host_kept *host;
 	struct body body;
 	const char *name = body.name;
-	bool known;
+	struct standing standing;
 
 	if (!body_decode(request, &body)) {
 		blx__request_fail(
@@ -246,18 +307,22 @@ void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
 	if (body.halted_in == 0 && refuse_unless_primary(hosts, request)) {
 		return;
 	}
-	known = is_to_be_kept(group, &body);
+	standing = standing_of(group, &body);
 	/* unknown hosts must not use up the list */
-	host = known ? host_of(hosts, name, true) : NULL;
-	if (host != NULL && take_report(hosts, host, &body)) {
+	host = standing.is_known ? host_of(hosts, name, true) : NULL;
+	if (host != NULL && take_report(hosts, host, &body, &standing)) {
 		blx__request_finish(request, &(struct blx__response){.code = 0});
+		return;
+	}
+	if (host != NULL && standing.is_other_boot) {
+		refuse_boot(hosts, host, &body, request);
 		return;
 	}
 	if (host == NULL || host->taking > 0 ||
 		host->settled > blx__raft_applied(blx__group_raft(group))) {
 		blx__log(BLX__LOG_DEBUG, "hosts", "%s: refused to renew the host lease of %s: %s",
 			blx__group_own_name(group), name,
-			!known             ? "it is not a node, was declared dead or is fenced"
+			!standing.is_known ? "it is not a node, was declared dead or is fenced"
 			: host == NULL     ? "there are too many hosts"
 			: host->taking > 0 ? "a service is being taken from it"
 					   : "a service may still be taken from it");
@@ -269,6 +334,7 @@ void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
 	}
 	INVARIANT(host->kept_ns <= blx__group_now_ns(group));
 	host->kept_ns = blx__group_now_ns(group);
+	host->waiting_boot = 0;
 	blx__group_read(group, request);
 }
 
@@ -276,6 +342,7 @@ void blx__hosts_answer(struct blx__hosts *hosts, struct blx__request *request)
 {
 	struct blx__response response = {
 		.revision = blx__machine_revision(blx__group_machine(hosts->group))};
+	struct standing standing = {.is_known = false};
 	struct body body;
 
 	if (!blx__group_is_leader(hosts->group)) {
@@ -288,10 +355,14 @@ void blx__hosts_answer(struct blx__hosts *hosts, struct blx__request *request)
 		return;
 	}
 	/* Only now does the replica have each order that preceded the request. */
-	if (body_decode(request, &body) && is_to_be_kept(hosts->group, &body)) {
+	if (body_decode(request, &body)) {
+		standing = standing_of(hosts->group, &body);
+	}
+	if (standing.is_known && !standing.is_other_boot) {
 		blx__request_finish(request, &response);
 	} else {
 		blx__request_fail(request, BLX_EBUSY,
-			"renew a host lease: the node was declared dead, or is being powered off");
+			"renew a host lease: the node was declared dead, is being powered off, or "
+			"has booted again");
 	}
 }

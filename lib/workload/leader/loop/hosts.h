@@ -18,6 +18,7 @@
  *     would have a lease with an outdated state.
  *   - A renewal is refused while a fence agent may cut the power, and until the host has said
  *     that it is back (record/cluster/fence_agent.h).
+ *   - A renewal is granted only to the boot that the node's record names (host/run/boot.h).
  *   - The answer names the revision that the host's own replica must have reached.
  *   - Only a primary answers renewals. The hosts of any other cluster send the same request to
  *     report that they are halted. A report counts only in the generation of
@@ -47,9 +48,13 @@ struct blx__host_kept {
 	uint64_t kept_ns;   /* when the last renewal arrived; 0: none in this term */
 	unsigned taking;    /* transactions under way that take something from the host */
 	uint64_t halted_in; /* the generation in which the host has reported; 0: none */
-	uint64_t settled;   /* this index must be applied before the next renewal */
+	/* The lease that must expire before that report counts, in ms. 0: its boot has reported. */
+	int64_t halted_lease_ms;
+	uint64_t settled;                  /* this index must be applied before the next renewal */
 	char fault[BLX__LEASE_FAULT_SIZE]; /* told, and not taken back; empty: none */
 	uint64_t fault_ns;                 /* when it was told last */
+	int64_t waiting_boot; /* was refused, because the record names another; 0: none */
+	uint64_t waiting_ns;  /* when it was refused last */
 };
 
 struct blx__hosts {
@@ -73,13 +78,16 @@ uint64_t blx__hosts_kept_ns(struct blx__hosts *hosts, const char *name);
  * borrowed until the next call for these hosts. */
 const char *blx__hosts_lease_fault(struct blx__hosts *hosts, const char *name);
 
+/* Returns the boot that has asked for the host's lease lately, which another boot has. 0: none. */
+int64_t blx__hosts_waiting_boot(struct blx__hosts *hosts, const char *name);
+
 /* Call before and after a transaction that takes something from the host. blx__hosts_take()
  * returns false if there is no space to note it; the transaction must then not begin. */
 bool blx__hosts_take(struct blx__hosts *hosts, const char *name);
 void blx__hosts_taken(struct blx__hosts *hosts, const char *name, int code);
 
 /* Leader only: handles a BLX__OP_HOST_KEEP request. Refuses it, or lets it continue as a
- * read. */
+ * read. The refusal is BLX_EINUSE if the lease belongs to another boot. */
 void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request);
 /* Answers the renewal. Call when this leader has been confirmed since the request arrived. */
 void blx__hosts_answer(struct blx__hosts *hosts, struct blx__request *request);

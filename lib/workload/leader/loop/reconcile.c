@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "store/record/cluster/failover_times.h"
+#include "workload/leader/decide/boot.h"
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/health.h"
 #include "store/kv/path.h"
@@ -357,6 +358,33 @@ static void look_at_power(struct blx__reconcile *reconcile)
 	blx__free((void *)view.members);
 }
 
+static void replace_boot(
+	struct blx__reconcile *reconcile, const struct blx__scene_node *node, int64_t boot)
+{
+	struct blx__moves *moves = blx__calloc(1, sizeof *moves);
+
+	if (moves != NULL) {
+		blx__boot_replace(&reconcile->scene, node, boot, moves);
+		submit_moves(reconcile, moves);
+		blx__moves_finish(moves);
+	}
+	blx__free(moves);
+}
+
+static void look_at_boots(struct blx__reconcile *reconcile)
+{
+	struct blx__scene *scene = &reconcile->scene;
+
+	for (size_t i = 0; i < scene->nodes_count; i++) {
+		const struct blx__scene_node *node = scene->nodes[i];
+		int64_t boot = reconcile->ops->waiting_boot(node->name, reconcile->data);
+
+		if (boot != 0 && blx__boot_is_fenced(scene, node)) {
+			replace_boot(reconcile, node, boot);
+		}
+	}
+}
+
 static void look_at_services(struct blx__reconcile *reconcile)
 {
 	struct blx__moves *moves = blx__calloc(1, sizeof *moves);
@@ -411,6 +439,9 @@ static void look(
 	look_at_services(reconcile);
 	if (reconcile->is_current && scene->has_agents) {
 		look_at_power(reconcile);
+	}
+	if (reconcile->is_current && reconcile->ops->waiting_boot != NULL) {
+		look_at_boots(reconcile);
 	}
 	if (!scene->share.is_remote) {
 		look_at_nodes(reconcile, passed_ns);

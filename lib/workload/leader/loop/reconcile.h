@@ -34,6 +34,9 @@ struct blx__reconcile_ops {
 	/* Returns why the host says that it cannot use a lease; NULL: it does not say so. The
 	 * function may be NULL. */
 	const char *(*lease_fault)(const char *name, void *data);
+	/* Returns the boot that asks for the host's lease, which another boot has. 0: none. The
+	 * function may be NULL. */
+	int64_t (*waiting_boot)(const char *name, void *data);
 	/* Returns for how long the member had been silent under earlier leaders, and since when
 	 * this one knows that. NULL: not known. The function may be NULL. */
 	const struct blx__silence *(*inherited)(
@@ -49,7 +52,7 @@ struct blx__reconcile_ops {
 	/* Like submit, for a move of a sharded service. */
 	bool (*route)(const struct blx__txn *txn, void *data);
 	/* Returns whether this leader has applied all that earlier ones have committed. NULL: no
-	 * fence agent is used. */
+	 * fence agent is used, and no boot is replaced. */
 	bool (*is_current)(void *data);
 	/* Returns the members for decide/power.h, in a list that the caller frees with blx__free().
 	 * The list is NULL if out of memory. */

@@ -477,6 +477,23 @@ Test(rules, only_members_write_lease_epochs_and_uses, .init = begin, .fini = end
 	cr_assert_eq(delete (BLX__TXN_DELETE_TREE, "/:uses"), BLX_EPERM);
 }
 
+Test(rules, a_client_may_only_clear_the_boot_of_a_node_that_runs_nothing, .init = begin,
+	.fini = end)
+{
+	own("/:config/version", "5");
+	cr_assert_eq(put("/:nodes/a", "{\"lease_boot\":6}"), 0, "older members apply it");
+	own("/:config/version", "6");
+	own("/:nodes/a", "{\"lease\":3000,\"lease_boot\":7}");
+	own("/:services/web", "{\"state\":\"Running\",\"epoch\":5,\"node\":\"a\",\"owner\":\"a\","
+			      "\"seen_node\":\"a\"}");
+	cr_assert_eq(put("/:nodes/a", "{\"lease\":3000,\"lease_boot\":7,\"cpu\":1}"), 0);
+	cr_assert_eq(put("/:nodes/a", "{\"lease\":3000,\"lease_boot\":8}"), BLX_EPERM);
+	cr_assert_eq(put("/:nodes/a", "{\"lease\":3000}"), BLX_EPERM);
+	cr_assert_eq(put("/:nodes/b", "{\"lease_boot\":8}"), BLX_EPERM);
+	own("/:nodes/b", "{\"lease\":3000,\"lease_boot\":7}");
+	cr_assert_eq(put("/:nodes/b", "{\"lease\":3000}"), 0);
+}
+
 #define STOPPED_ON_B "\"state\":\"Stopped\",\"epoch\":5,\"seen_node\":\"b\",\"seen\":\"Stopped\""
 
 Test(rules, a_shared_one_stays_shared_while_a_node_that_it_left_may_run_it, .init = begin,

@@ -20,6 +20,9 @@ static struct {
 	struct feed feed;
 	uint64_t halted_in; /* 0: hosts ask for a lease */
 	const char *fault;  /* the last field of the request; NULL: it has none */
+	int64_t boot;       /* in the request; 0: it has the form of version 5 */
+	int64_t lease_boot; /* in the record */
+	uint64_t now_ns;
 	bool leader;
 	bool evicted;
 	unsigned kept;
@@ -57,6 +60,8 @@ bool blx__hosts_record(struct blx__group *group, const char *name, struct blx__h
 	memset(ret_info, 0, sizeof *ret_info);
 	ret_info->member = strcmp(name, "gone") == 0 ? 99 : name[0];
 	ret_info->evicted = world.evicted;
+	ret_info->lease_boot = world.lease_boot;
+	ret_info->lease = 5000;
 	*ret_revision = 1;
 	return true;
 }
@@ -85,7 +90,7 @@ void blx__request_fail(struct blx__request *request, int code, const char *forma
 	(void)request;
 	(void)format;
 	cr_assert(code == BLX_EPERM || code == BLX_EBUSY || code == BLX_EPROTO ||
-		  code == BLX_ENOTLEADER || code == BLX_EREADONLY);
+		  code == BLX_ENOTLEADER || code == BLX_EREADONLY || code == BLX_EINUSE);
 	world.refused++;
 }
 
@@ -98,7 +103,7 @@ void blx__request_finish(struct blx__request *request, const struct blx__respons
 static uint64_t mono_ns(struct blx__env *env)
 {
 	(void)env;
-	return 1000;
+	return 1000 + world.now_ns;
 }
 
 static const struct blx__env_ops env_ops = {.mono_ns = mono_ns};
@@ -134,11 +139,15 @@ static bool asks_as(const char *name, uint64_t id)
 	blx__buf_init(&body);
 	blx__put_text(&body, name);
 	blx__put_u64(&body, id);
-	if (world.halted_in != 0 || world.fault != NULL) {
+	if (world.halted_in != 0 || world.fault != NULL || world.boot != 0) {
 		blx__put_u64(&body, world.halted_in);
 	}
 	if (world.fault != NULL) {
 		blx__put_text(&body, world.fault);
+	} else if (world.boot != 0) {
+		blx__put_text(&body, "");
+		blx__put_u8(&body, 0);
+		blx__put_u64(&body, (uint64_t)world.boot);
 	}
 	request.body = body.data;
 	request.body_len = body.len;
@@ -277,4 +286,47 @@ Test(hosts, a_demoted_cluster_renews_no_lease_and_believes_no_old_report, .init 
 	order(BLX__REGION_DEMOTE);
 	cr_assert_not(asks("h"));
 	cr_assert_not(blx__hosts_are_halted(&world.hosts));
+}
+
+Test(hosts, only_the_boot_in_the_record_is_kept, .init = begin, .fini = end)
+{
+	feed_put(&world.feed, "/:config/version", "6");
+	world.lease_boot = 7;
+	cr_assert_not(asks("h"), "a request of version 5 names no boot");
+	world.boot = 8;
+	cr_assert_not(asks("h"));
+	cr_assert_eq(blx__hosts_kept_ns(&world.hosts, "h"), 0, "the fence goes on");
+	cr_assert_eq(blx__hosts_waiting_boot(&world.hosts, "h"), 8);
+	world.now_ns = 5 * BLX__NS_PER_S;
+	cr_assert_eq(blx__hosts_waiting_boot(&world.hosts, "h"), 0, "it may be off by now");
+	cr_assert_not(asks("h"));
+
+	world.boot = 7;
+	cr_assert(asks("h"));
+	cr_assert_eq(blx__hosts_waiting_boot(&world.hosts, "h"), 0);
+}
+
+Test(hosts, a_boot_that_no_record_can_name_is_malformed, .init = begin, .fini = end)
+{
+	world.boot = -1;
+	cr_assert_not(asks("h"));
+	world.boot = INT64_MAX;
+	cr_assert_not(asks("h"));
+	cr_assert_eq(world.hosts.count, 0);
+}
+
+Test(hosts, the_halt_of_another_boot_counts_only_after_the_fence, .init = begin, .fini = end)
+{
+	feed_put(&world.feed, "/:config/version", "6");
+	feed_put(&world.feed, "/:nodes/h", "{\"member\":104,\"lease\":60000}");
+	order(BLX__REGION_DEMOTE);
+	world.halted_in = blx__machine_region(world.feed.machine)->generation;
+	world.lease_boot = 7;
+	world.boot = 8;
+	cr_assert_not(asks("h"));
+	cr_assert_not(blx__hosts_are_halted(&world.hosts));
+	world.now_ns = 19 * BLX__NS_PER_S;
+	cr_assert_not(blx__hosts_are_halted(&world.hosts));
+	world.now_ns = 20 * BLX__NS_PER_S;
+	cr_assert(blx__hosts_are_halted(&world.hosts), "(5 s + 10 s) * 5/4 + 1 s have passed");
 }

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Claims the node's lease for this boot (run/boot.h). */
+#include "workload/host/run/steward.h"
+
+#include "cluster/group/clone_v5.h"
+#include "cluster/group/group.h"
+#include "core/base/format.h"
+#include "core/base/log.h"
+#include "core/os/boot_id.h"
+#include "store/machine/region/region.h"
+#include "store/record/cluster/settings.h"
+#include "workload/host/run/workloads.h"
+
+void blx__steward_open_boot(struct blx__steward *steward)
+{
+	struct blx__group *group = steward->group;
+	const char *data_dir = blx__group_info(group)->data_dir;
+
+	if (!blx__boot_open(
+		    &steward->boot, blx__group_env(group), data_dir, steward->workloads == NULL)) {
+		blx__log(BLX__LOG_WARN, "agent",
+			"%s: cannot read %s, so after a restart this member waits for its host "
+			"lease as after a crash of the host%s",
+			blx__group_own_name(group),
+			steward->boot.kernel == 0 ? BLX__BOOT_ID_PATH : "its file boot-ended",
+			steward->boot.kernel == 0 ? "; add Environment=" BLX__BOOT_ID_VARIABLE
+						    "=%b to its unit"
+						  : "");
+	}
+	steward->agent.boot = steward->boot.id;
+}
+
+bool blx__steward_names_boot(const struct blx__steward *steward)
+{
+	return blx__setting_of(blx__group_inside(steward->group).tree, BLX__SETTING_VERSION) >=
+	       BLX__FORMAT_BOOTS;
+}
+
+/* A cluster that was never the primary has granted no lease. It names no boot, so that no earlier
+ * crash delays a host at the promotion. */
+static bool may_replace(const struct blx__steward *steward, int64_t recorded)
+{
+	if (steward->units == NULL || steward->agent.is_retired) {
+		return false;
+	}
+	if (recorded != 0) {
+		return recorded == steward->boot.ended;
+	}
+	return blx__steward_names_boot(steward) &&
+	       blx__machine_is_primary(blx__group_machine(steward->group)) &&
+	       !blx__clone_is_suspected(steward->group);
+}
+
+bool blx__steward_may_claim_boot(const struct blx__steward *steward)
+{
+	return may_replace(steward, steward->recorded_boot);
+}
+
+int64_t blx__steward_boot_to_record(
+	const struct blx__steward *steward, const struct blx__host *record)
+{
+	bool is_own = record->member == (int64_t)blx__group_own_id(steward->group);
+	int64_t recorded = is_own ? record->lease_boot : 0;
+
+	if (!blx__steward_names_boot(steward)) {
+		return record->lease_boot; /* a client may have written a field of that name */
+	}
+	return may_replace(steward, recorded) ? steward->boot.id : recorded;
+}
+
+/* A lease from before the cluster version has risen goes on meanwhile. */
+bool blx__steward_awaits_claim(const struct blx__steward *steward)
+{
+	return blx__steward_may_claim_boot(steward) &&
+	       (steward->recorded_boot != 0 || steward->agent.lease_until_ns == 0);
+}
+
+bool blx__steward_is_other_boot(const struct blx__steward *steward)
+{
+	return steward->recorded_boot != 0 && steward->recorded_boot != steward->boot.id;
+}
