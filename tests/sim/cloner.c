@@ -15,24 +15,10 @@ static void pass_ms(struct sim_cloner *cloner, uint64_t low_ms, uint64_t high_ms
 		cloner->cluster->world, sim_spread(&cloner->rng, low_ms, high_ms) * SIM_MS);
 }
 
-static uint64_t count_entries(const struct sim_cluster *cluster)
+/* The other members remember what a member has stored after an election timeout. */
+static void await_receipts(struct sim_cloner *cloner)
 {
-	uint64_t count = 0;
-
-	for (unsigned i = 0; i < BLX__GROUPS_MAX; i++) {
-		count += cluster->checks.logs[i].last_index;
-	}
-	return count;
-}
-
-/* Returns whether the cluster has written since the image was current. The other members remember
- * that after an election timeout. */
-static bool await_receipts(struct sim_cloner *cloner)
-{
-	bool has_written = count_entries(cloner->cluster) > cloner->entries;
-
 	sim_scenario_pass(cloner->cluster->world, 3 * SIM_MS * cloner->cluster->plan->election_ms);
-	return has_written;
 }
 
 /* ---- the image ------------------------------------------------------------------ */
@@ -117,21 +103,19 @@ static void dirs_keep(struct sim_cloner *cloner, unsigned host)
 		cloner->dirs[i] =
 			*sim_dataset_own(&cloner->cluster->copies.datasets->list[i], host);
 	}
-	cloner->entries = count_entries(cloner->cluster);
 }
 
 /* ---- two machines --------------------------------------------------------------- */
 
-/* SIM_EXCUSE_CLONE. The twin reports the unit as stopped, so the second copy may start on any host.
- * The old copy ends here, so that all judges go on. */
+/* SIM_EXCUSE_CLONE_STAYS. The twin reports the unit as stopped, so the second copy may start on any
+ * host. The old copy ends here, so that all judges go on. */
 static void on_start(const struct sim_message *start, void *data)
 {
 	struct sim_cloner *cloner = data;
 	struct sim_unit *old =
 		cloner->replaced != NULL ? &cloner->replaced->manager.list[start->unit] : NULL;
 
-	if (old == NULL || start->manager == old->manager ||
-		!(old->loaded.stays ? old->note != 0 : cloner->may_pass && old->held)) {
+	if (old == NULL || start->manager == old->manager || !old->loaded.stays || old->note == 0) {
 		return;
 	}
 	if (old->has_process) {
@@ -196,7 +180,7 @@ static void run_clone(struct sim_cloner *cloner, struct sim_member *clone)
 	struct sim_cluster *cluster = cloner->cluster;
 	bool is_beside = sim_chance(&cloner->rng, 500);
 
-	cloner->may_pass = !await_receipts(cloner) && !is_beside;
+	await_receipts(cloner);
 	if (is_beside) {
 		run_beside(cloner, clone);
 	}
@@ -207,10 +191,9 @@ static void run_clone(struct sim_cloner *cloner, struct sim_member *clone)
 	cluster->count++;
 	cluster->scenario_counts[SIM_CLONES_INSTEAD]++;
 	take_place(cloner, cloner->original, clone);
-	cloner->entries = count_entries(cluster);
 	pass_ms(cloner, 4000, 16000);
 	if (sim_chance(&cloner->rng, 400) && sim_member_is_up(clone)) {
-		cloner->may_pass = !await_receipts(cloner);
+		await_receipts(cloner);
 		dirs_keep(cloner, cloner->original->number); /* a service that stays writes on */
 		cluster->scenario_counts[SIM_CLONES_UNDONE]++;
 		take_place(cloner, clone, cloner->original);
@@ -225,7 +208,7 @@ static void run_back(struct sim_cloner *cloner)
 {
 	struct sim_member *host = cloner->original;
 
-	(void)await_receipts(cloner);
+	await_receipts(cloner);
 	sim_member_end(host, SIM_END_POWER);
 	sim_image_restore(host);
 	dirs_restore(cloner, host->number, host->number);

@@ -18,8 +18,6 @@ struct sim_cloner {
 	struct sim_member *replaced; /* whose units may still run; NULL: none */
 	struct blx__rng rng;
 	struct fake_dir dirs[SIM_DATASETS]; /* in the image */
-	uint64_t entries; /* that all groups had applied when the image was last current */
-	bool may_pass;    /* for the replaced host, as the documents admit */
 };
 
 /* Call when the run is quiet. Lets time pass, and returns whether it has done anything. */

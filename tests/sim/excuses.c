@@ -170,10 +170,9 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 		"the backup has the service without its data, which is not declared again yet",
 		"the service starts by itself, on a directory that lacks acknowledged writes. "
 		"Shared data that is declared again gets no stamp, and the status does not say so"},
-	[SIM_EXCUSE_CLONE] = {"clone", 0, "operate/recovery.md#a-cloned-host", SETUP, 0,
-		"the replaced machine still runs a unit that stays, or the cluster has written "
-		"nothing since the image",
-		"a clone starts a second copy"},
+	[SIM_EXCUSE_CLONE_STAYS] = {"clone-stays", 0, "operate/recovery.md#a-cloned-host", SETUP, 0,
+		"the replaced machine still runs a unit that stays",
+		"a clone starts a second copy of that unit"},
 };
 
 const struct sim_excuse_row *sim_excuse_row(enum sim_excuse excuse)

@@ -36,7 +36,7 @@ static const struct {
 	[SIM_OVERLAPS_DATA] = {"on a service with data", SIM_SCENARIO_OVERLAP},
 	[SIM_PASSED_UNKNOWN_COPY] = {"second copies that a backup did not know"},
 	[SIM_PASSED_UNKNOWN_DATA] = {"starts on old data that a backup did not declare"},
-	[SIM_PASSED_CLONE] = {"second copies on a clone"},
+	[SIM_PASSED_CLONE] = {"second copies on a clone of a unit that stays"},
 };
 
 bool sim_scenario_parse(const char *text, enum sim_scenario *ret_scenario)
