@@ -4,6 +4,7 @@
 #include "address.h"
 #include "cluster/group/clone_v5.h"
 #include "cluster/member/impl.h"
+#include "workload/member/module.h"
 
 static uint64_t now_of(const struct sim_conditions *conditions)
 {
@@ -118,6 +119,13 @@ static bool awaits_guard(struct sim_manager *manager)
 	       sim_manager_boot_ns(manager) > manager->guard.ended_ns + SIM_S;
 }
 
+static bool awaits_fence(const struct sim_member *host)
+{
+	const struct blx__steward *steward = &blx__migration_add(host->node)->steward;
+
+	return steward->is_refused || blx__clone_is_suspected(host->node->group);
+}
+
 static struct sim_finding examine_host(struct sim_conditions *conditions, struct sim_member *host)
 {
 	const struct sim_host_condition *condition = &conditions->hosts[host->number];
@@ -136,9 +144,9 @@ static struct sim_finding examine_host(struct sim_conditions *conditions, struct
 	if (condition->has_sound_member && awaits_guard(&host->manager)) {
 		return erratic(SIM_EXCUSE_GUARD_COUNTDOWN);
 	}
-	if (condition->has_sound_member && blx__clone_is_suspected(host->node->group)) {
+	if (condition->has_sound_member && awaits_fence(host)) {
 		return (struct sim_finding){
-			.is = SIM_HOST_DISKLESS, .excuse = SIM_EXCUSE_CLONE_WAIT};
+			.is = SIM_HOST_DISKLESS, .excuse = SIM_EXCUSE_BOOT_WAIT};
 	}
 	return condition->has_sound_member && condition->is_being_fenced
 		       ? erratic(SIM_EXCUSE_FENCE_AGENT)
