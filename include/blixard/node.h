@@ -96,8 +96,8 @@ typedef struct blx_init_opts {
 	size_t size;
 	const char *data_dir; /* created if absent; must be empty but for the key */
 	const char *name;     /* the name of this member, one of members; NULL: the only one */
-	/* The name of the cluster; default "blixard". Members founded with the same name
-	 * and the same list of members belong to one cluster. */
+	/* The name of the cluster; default "blixard". Several members that are founded with the
+	 * same name and list belong to one cluster. A sole member always begins another cluster. */
 	const char *cluster;
 	const blx_member *members; /* the first voters; the same list on every member */
 	size_t members_count;
@@ -157,7 +157,8 @@ BLX_API void blx_join_opts_init(blx_join_opts *opts);
  *
  * After a failure or a crash, call it again with the same directory, within ten minutes. If it
  * does not succeed in that time, the cluster removes the new member again. BLX_EPERM: the token is
- * not valid. BLX_EREMOVED: the directory has a member that was removed, or of an earlier cluster.
+ * not valid. BLX_EREMOVED: the directory has a member that was removed. BLX_EINUSE: it has another
+ * member, or one of another cluster.
  */
 BLX_API int blx_cluster_join(const blx_join_opts *opts, blx_error *error);
 
@@ -187,13 +188,14 @@ enum blx_node_flags {
 	BLX_NODE_NO_THREADS = 16,
 	/*
 	 * If the data directory has no member, bootstrap a new cluster whose only member this is.
-	 * Set it for one member; the others join by a token. It needs name and address.
+	 * Set it for one member; the others join by a token. It needs name and address. Also set
+	 * watermark_path.
 	 *
 	 * A member that has lost its directory must not bootstrap a second cluster. So the
-	 * bootstrap is refused if the file of watermark_path exists. It also listens at the address
-	 * for 2.5 s first, and is refused if a member or client of an earlier cluster connects. If
-	 * the watermark is lost too and no other member reaches this one, nothing shows the earlier
-	 * cluster.
+	 * bootstrap is refused if the file of watermark_path exists, or a socket at socket_path. It
+	 * also listens at the address for 2.5 s first, and is refused if a member or client of an
+	 * earlier cluster connects. The directory remembers a socket or a caller. If nothing shows
+	 * the earlier cluster, the member begins another one, which has another id.
 	 */
 	BLX_NODE_BOOTSTRAP = 32
 };
@@ -269,7 +271,9 @@ typedef struct blx_node_opts {
 	const char *zone;
 	/* A small file outside of data_dir, in which the member notes how far its log goes. The
 	 * member logs an error and sets a metric if it is started with an older copy of data_dir.
-	 * NULL: none; only other members can then reveal that. */
+	 * The file also keeps a member that has lost data_dir from a bootstrap and from a bundle.
+	 * Both fail if they cannot write it. NULL: none; only other members can then reveal these
+	 * mistakes. */
 	const char *watermark_path;
 	/* With BLX_NODE_SERVICES: the TCP ports at which this host receives live migrations of VMs,
 	 * as "FIRST-LAST". A migration takes one, or two if it copies disks. NULL:
@@ -317,8 +321,8 @@ BLX_API void blx_node_opts_init(blx_node_opts *opts);
  * With a token, a bundle or BLX_NODE_BOOTSTRAP, the first start makes the directory, and may fail
  * as blx_cluster_join() and blx_cluster_init() do. After a failure or a crash, repeat the call with
  * the same options. A join that fails never becomes a bootstrap. BLX_ECLUSTER: the directory is of
- * another member or cluster than the options name, or the bootstrap has found signs of an earlier
- * cluster.
+ * another member or cluster than the options name, or a bootstrap or a bundle has met a sign of an
+ * earlier member.
  *
  * Use this call with libblixard, where the member has all modules. With libblixard-store it has
  * none, whatever else the program links. So a program that links modules uses
