@@ -16,6 +16,7 @@
 struct host hosts[HOSTS];
 struct host twin = {.active = BLX_UNIT_INACTIVE};
 unsigned host_starts;
+bool host_boot_ids_are_hidden;
 
 static struct sim_inode *twin_disk; /* owned; NULL: there is no twin */
 
@@ -319,7 +320,7 @@ struct blx__service_module *__wrap_blx__service_add(struct blx__node *node)
 	}
 	host->units.ops = &ops;
 	host->member = sim_env_current()->data;
-	service->migration->steward.boot.kernel = host->boot_id + 1;
+	service->migration->steward.boot.kernel = host_boot_ids_are_hidden ? 0 : host->boot_id + 1;
 	blx__service_use_units(service, &host->units);
 	return service;
 }

@@ -30,8 +30,7 @@ struct host {
 	void (*closed)(void *data);
 	void *closed_data;
 
-	uint32_t
-		format; /* the newest cluster version that its member supports; 0: this release's */
+	uint32_t format; /* the newest cluster version of its member; 0: this release's */
 
 	/* The machine, from here on. */
 	uint64_t boot_id; /* 0: its first boot */
@@ -62,6 +61,7 @@ extern struct host twin;
 
 /* How often web has got a new process, on any machine. */
 extern unsigned host_starts;
+extern bool host_boot_ids_are_hidden; /* as by ProcSubset=pid */
 
 /* Ends all that runs on the machine. Its next start is another boot. */
 void host_switch_off(struct host *host);

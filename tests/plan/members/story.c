@@ -396,6 +396,11 @@ static void run_line(char **words, size_t count)
 		}
 		return;
 	}
+	if (story.cluster == NULL &&
+		script_matches("given the members cannot read their boot ids", words, args)) {
+		host_boot_ids_are_hidden = true;
+		return;
+	}
 	if (story.cluster == NULL) {
 		create_cluster();
 	}

@@ -42,8 +42,7 @@ struct blx__boot {
 };
 
 /* Finds the id. has_units: a service manager runs units that outlive this process. Returns false if
- * the id had to be random, so that a restart of the member will count as a crash of the host.
- * Blocks. */
+ * the id had to be random. Blocks. */
 bool blx__boot_open(
 	struct blx__boot *boot, struct blx__env *env, const char *data_dir, bool has_units);
 

@@ -15,17 +15,19 @@ void blx__steward_open_boot(struct blx__steward *steward)
 {
 	struct blx__group *group = steward->group;
 	const char *data_dir = blx__group_info(group)->data_dir;
+	bool is_known = blx__boot_open(
+		&steward->boot, blx__group_env(group), data_dir, steward->workloads == NULL);
 
-	if (!blx__boot_open(
-		    &steward->boot, blx__group_env(group), data_dir, steward->workloads == NULL)) {
+	if (steward->boot.kernel == 0) {
 		blx__log(BLX__LOG_WARN, "agent",
-			"%s: cannot read %s, so after a restart this member waits for its host "
-			"lease as after a crash of the host%s",
-			blx__group_own_name(group),
-			steward->boot.kernel == 0 ? BLX__BOOT_ID_PATH : "its file boot-ended",
-			steward->boot.kernel == 0 ? "; add Environment=" BLX__BOOT_ID_VARIABLE
-						    "=%b to its unit"
-						  : "");
+			"%s: cannot read " BLX__BOOT_ID_PATH ", so a clone of this host may get "
+			"its lease; add Environment=" BLX__BOOT_ID_VARIABLE "=%%b to its unit",
+			blx__group_own_name(group));
+	} else if (!is_known) {
+		blx__log(BLX__LOG_WARN, "agent",
+			"%s: cannot read its file boot-ended, so it waits for its host lease as "
+			"after a crash",
+			blx__group_own_name(group));
 	}
 	steward->agent.boot = steward->boot.id;
 }
@@ -37,7 +39,8 @@ bool blx__steward_names_boot(const struct blx__steward *steward)
 }
 
 /* A cluster that was never the primary has granted no lease. It names no boot, so that no earlier
- * crash delays a host at the promotion. */
+ * crash delays a host at the promotion. Neither does a member without the kernel's boot id, whose
+ * restarts would all count as crashes. */
 static bool may_replace(const struct blx__steward *steward, int64_t recorded)
 {
 	if (steward->units == NULL || steward->agent.is_retired) {
@@ -46,7 +49,7 @@ static bool may_replace(const struct blx__steward *steward, int64_t recorded)
 	if (recorded != 0) {
 		return recorded == steward->boot.ended;
 	}
-	return blx__steward_names_boot(steward) &&
+	return blx__steward_names_boot(steward) && steward->boot.kernel != 0 &&
 	       blx__machine_is_primary(blx__group_machine(steward->group)) &&
 	       !blx__clone_is_suspected(steward->group);
 }
