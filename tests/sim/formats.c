@@ -81,6 +81,9 @@ void __wrap_blx__ext_put(
 	if (!sim_formats_raised(member) &&
 		(sim_mutations.which != SIM_MUTATE_EARLY_FORMAT || place != BLX__FORMAT_ENTRY)) {
 		len = 2;
+	} else if (member->cluster->handles != NULL) {
+		/* Older clients would refuse the required item, so they are upgraded first. */
+		member->cluster->members[SIM_CLIENT_HOST].newer = true;
 	}
 	blx__buf_init(&more);
 	blx__buf_append(&more, ext->data, ext->len);

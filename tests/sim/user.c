@@ -2,7 +2,6 @@
 #include "user.h"
 
 #include "core/base/assert.h"
-#include "formats.h"
 #include "handles.h"
 #include "store/machine/command.h"
 
@@ -135,10 +134,6 @@ static void call_begin(struct sim_user *user, struct sim_member *member)
 	const struct sim_plan *plan = cluster->plan;
 	struct blx__rng *rng = &user->guest.rng;
 
-	/* The later version of formats.h refuses older clients once the cluster has it. */
-	if (sim_formats_raised(member)) {
-		cluster->members[SIM_CLIENT_HOST].newer = true;
-	}
 	if (user->client == NULL || user->reopens ||
 		sim_cluster_side(cluster, member->number) !=
 			sim_cluster_side(cluster, user->member->number)) {
