@@ -207,6 +207,7 @@ foreach name, kind : {
     'regions-services': [['--regions', '--services'], 1, [8, 3, 1, 50, 2]],
     # A rolling upgrade to a later version of the formats, with ways back while one member is old.
     'upgrade': [['--upgrade'], 1, [25, 20, 15, 400, 2]],
+    'upgrade-groups': [['--upgrade', '--groups'], 1, [8, 2, 1, 60, 2]],
     'upgrade-services': [['--upgrade', '--services'], 1, [16, 4, 2, 100, 2]],
   }
   args = kind[0] + ['-j', '2']
@@ -432,8 +433,8 @@ foreach name : ['partition', 'paused-leader', 'killed-leader', 'restarted-all', 
   'rebuilt-idle-group', 'answer-to-former-run', 'retry-refused', 'one-time', 'unrecorded-snapshots',
   'same-snapshot-name', 'start-with-full-log', 'space-after-join', 'lost-disk-joiner', 'dead-connection',
   'watch-below-floor', 'space-returns', 'two-snapshot-files',
-  'leave-absent', 'leave-by-autopilot', 'leave-crashes', 'leave-given-up', 'leave-old-map', 'leave-overlapping',
-  'leave-uncommitted', 'leave-without-quorum']
+  'leave-absent', 'leave-by-autopilot', 'leave-by-force', 'leave-crashes', 'leave-given-up', 'leave-old-map',
+  'leave-overlapping', 'leave-uncommitted', 'leave-without-quorum']
   test('sim-story-' + name, blixard_sim, args: ['--story', files('stories/' + name + '.story')],
     suite: 'sim')
 endforeach

@@ -18,11 +18,15 @@ static bool is_below_v6(const struct blx__shards *shards)
 /* ---- the groups ------------------------------------------------------------------- */
 
 /* A group that has lost its majority releases nobody, and is recovered only after its lost voters
- * were removed (offline/group_recovery.h). It still keeps a voter that runs. */
+ * were removed (offline/group_recovery.h). It still keeps a member that runs a replica. Without a
+ * leader of the group, perhaps only that member's own beats tell so. */
 static bool may_skip(const struct blx__shards *shards, unsigned group, uint64_t id)
 {
+	bool has_replica =
+		blx__planner_holds(shards, group, id) || blx__shards_is_open_at(shards, id, group);
+
 	return blx__shards_is_leaderless(shards, group) &&
-	       !(blx__group_reaches(shards->system, id) && blx__planner_holds(shards, group, id));
+	       !(has_replica && blx__group_reaches(shards->system, id));
 }
 
 /* Returns a group that has not released the member, and one without a leader if there is any. 0:
