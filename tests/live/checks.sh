@@ -127,7 +127,7 @@ many() { # CHECK
 all_are_ready() {
 	[ "$(b svc ls -o json | jq '[.. | objects | select(.ready == true)] | length')" = "$count" ]
 }
-is_at_rest() { [ "$(b svc ls -o json | jq '[.. | objects | select(.node? | length > 0)] | length')" = "$count" ]; }
+is_at_rest() { [ "$(b svc ls -o json | jq '[.. | objects | select(.state? and .node != "")] | length')" = "$count" ]; }
 probes() { host_on "$1" metrics | awk '/^blixard_check_probes_total.*passed/ { print $2 }'; }
 cpu_us() { host_in "$1" sed -n 's/^usage_usec //p' /sys/fs/cgroup/system.slice/blixard.service/cpu.stat; }
 revision() { b cluster status -o json | jq -e .revision; }
