@@ -80,6 +80,10 @@ static int run_one(const struct blx_test *test)
 	if (pid < 0 || waitpid(pid, &status, 0) != pid) {
 		return FAILED;
 	}
+	if (test->opts.signal != 0) {
+		return WIFSIGNALED(status) && WTERMSIG(status) == test->opts.signal ? PASSED
+										    : FAILED;
+	}
 	if (!WIFEXITED(status)) {
 		fprintf(stderr, "%s::%s ended by signal %d\n", test->suite, test->name,
 			WTERMSIG(status));

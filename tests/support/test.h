@@ -50,6 +50,7 @@ struct blx_test_opts {
 	void (*init)(void);
 	void (*fini)(void);
 	double timeout;
+	int signal; /* that must end the test; 0: none */
 	bool disabled;
 };
 

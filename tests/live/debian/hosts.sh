@@ -21,11 +21,12 @@ mkdir -m 755 "$dir/shared"
 
 # The libraries that the programs need and the system lacks come from this machine.
 debian_install_programs() { # DISK
-	local library
+	local library http
+	http=$(PATH=$PATH:/sbin ldconfig -p | awk '$1 == "libmicrohttpd.so.12" && !seen++ { print $NF }')
 	install -D "$BLIXARD" "$1/usr/bin/blixard"
 	[ ! -e "$BLIXARD-guard" ] || install -D "$BLIXARD-guard" "$1/usr/bin/blixard-guard"
 	install -D "$AGENTD" "$1/usr/sbin/blixard-agentd"
-	for library in $(ldd "$BLIXARD" "$AGENTD" | awk '$2 == "=>" { print $3 }' | sort -u); do
+	for library in $http $(ldd "$BLIXARD" "$AGENTD" ${http:+"$http"} | awk '$2 == "=>" { print $3 }' | sort -u); do
 		[ -e "$debian$library" ] || install -D -t "$1/usr/lib" "$library"
 	done
 }

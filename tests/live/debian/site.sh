@@ -7,17 +7,15 @@ floating=10.80.0.50
 site=/srv/shared/site
 poll_ms=50 # between two requests of a kind
 
-# The hosts do without PostgreSQL. They get the libraries that are loaded on demand, and what
+# The hosts do without PostgreSQL. They get libcurl, which the package recommends, and what
 # secrets need of a real host's /run: it is shared, and a tmpfs.
 site_disk() { # I
-	local disk=$dir/h$1/disk name path library
+	local disk=$dir/h$1/disk curl library
 	local units=$disk/etc/systemd/system
-	for name in libcurl.so.4 libmicrohttpd.so.12; do
-		path=$(PATH=$PATH:/sbin ldconfig -p | awk -v name=$name '$1 == name && !seen++ { print $NF }')
-		[ -n "$path" ] || cannot "there is no $name: run scripts/deps"
-		for library in "$path" $(ldd "$path" | awk '$2 == "=>" { print $3 }'); do
-			[ -e "$debian$library" ] || install -D -t "$disk/usr/lib" "$library"
-		done
+	curl=$(PATH=$PATH:/sbin ldconfig -p | awk '$1 == "libcurl.so.4" && !seen++ { print $NF }')
+	[ -n "$curl" ] || cannot "there is no libcurl: run scripts/deps"
+	for library in "$curl" $(ldd "$curl" | awk '$2 == "=>" { print $3 }'); do
+		[ -e "$debian$library" ] || install -D -t "$disk/usr/lib" "$library"
 	done
 	mkdir -p "$units/sysinit.target.wants"
 	ln -s /dev/null "$units/postgresql.service"
