@@ -41,7 +41,7 @@ foreach name : [
     'region-demoted', 'region-promoted', 'region-vms',
     'removed-host', 'restart-pending',
     'namesake', 'namesake-data', 'namesake-failed', 'namesake-forged', 'namesake-upgraded', 'namesake-vm',
-    'restored-hosts',
+    'restored-hold', 'restored-hosts',
     'copies', 'copies-drain', 'copies-each-node', 'copies-failing', 'copies-maintenance', 'copies-ports', 'copies-units',
     'inputs', 'rollout', 'rollout-bad-host', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
     'rollout-after', 'rollout-missing', 'rollout-put-back',
