@@ -322,6 +322,30 @@ Test(driver, hands_over_at_each_stop_of_its_member)
 	end();
 }
 
+/* Returns after how many ms n1 has a run again, if its host reboots after a clean stop. */
+static uint64_t reboot_n1(void)
+{
+	uint64_t began_ms;
+
+	OK(blx_testcluster_stop(cluster, 1, &error));
+	OK(blx_testcluster_power_off(cluster, 1, &error));
+	hosts[1].run = NULL;
+	began_ms = rig_now_ms();
+	OK(blx_testcluster_restart(cluster, 1, &error));
+	cr_assert_eq(await_other(0, 30000), 1);
+	return rig_now_ms() - began_ms;
+}
+
+Test(driver, without_the_flags_waits_after_a_reboot_only_for_a_run_that_has_not_ended)
+{
+	begin(BLX_DRIVER_REPORTS);
+	cr_assert_lt(reboot_n1(), 3000);
+	cr_assert_eq(hosts[1].leases_lost, 1); /* the stop was no handover */
+	hosts[1].is_manual = true;
+	cr_assert_gt(reboot_n1(), 10000);
+	end();
+}
+
 static int saved = 1; /* the code of the last save */
 
 /* The run on n1 needs half of its stop timeout before it can save. */
@@ -551,6 +575,44 @@ Test(driver, may_report_from_a_thread_in_real_time)
 static int observe(const blx_workload *run, blx_error *why, void *data)
 {
 	return BLX_WORKLOAD_RUNNING;
+}
+
+static int start_unreported(const blx_workload *run, blx_error *why, void *data)
+{
+	((struct host *)data)->run = run;
+	return 0;
+}
+
+static void ignore(const blx_workload *run, void *data)
+{
+}
+
+/* Returns the result of reboot_n1() for a driver of which only n1 has one. */
+static uint64_t reboot_with(blx_driver_opts driver)
+{
+	uint64_t waited_ms;
+
+	driver.size = sizeof driver;
+	driver.name = "rooms";
+	driver.start = start_unreported;
+	driver.stop = ignore;
+	driver.data = &hosts[1];
+	rig_begin(MEMBERS, rig_first_seed());
+	client = rig_open(BLX_TESTCLUSTER_ALL);
+	OK(blx_testcluster_add_driver(cluster, 1, &driver, &error));
+	rig_sleep(READY_MS);
+	OK(define(client, "a"));
+	OK(blx_service_start(client, "a", &waits, &error));
+	waited_ms = reboot_n1();
+	end();
+	return waited_ms;
+}
+
+Test(driver, that_cannot_report_ends_a_run_by_stop_or_else_by_finish)
+{
+	cr_assert_lt(reboot_with((blx_driver_opts){.observe = NULL}), 3000);
+	cr_assert_lt(reboot_with((blx_driver_opts){.observe = observe, .finish = ignore}), 3000);
+	cr_assert_gt(reboot_with((blx_driver_opts){.observe = observe}), 10000);
 }
 
 Test(driver, is_refused_with_wrong_flags_and_hears_nothing_of_units)

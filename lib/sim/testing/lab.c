@@ -86,6 +86,11 @@ static void unwind(struct blx__lab_member *member, enum sim_end how)
 	struct sim_env *env = &member->env;
 	struct blx__node *node = member->node;
 
+	if (member->is_shut && blx__node_left(node, NULL) == 0) { /* as blx_node_free() does */
+		sim_env_enter(env, true);
+		blx__node_release_program(node);
+		sim_env_leave(env);
+	}
 	sim_env_sever(env, how);
 	if (!member->is_closing) {
 		sim_env_enter(env, false);

@@ -4,7 +4,6 @@
 #include "client/kit/leave.h"
 #include "cluster/group/group.h"
 #include "core/base/mem.h"
-#include "workload/host/run/workloads.h"
 #include "workload/member/measures.h"
 #include "workload/member/host.h"
 #include "store/request/op.h"
@@ -160,11 +159,7 @@ static bool migration_is_idle(struct blx__module *module)
 
 static void migration_release_program(struct blx__module *module)
 {
-	struct blx__workloads *workloads = migration_of(module)->steward.workloads;
-
-	if (workloads != NULL) {
-		blx__workloads_finish_runs(workloads);
-	}
+	blx__steward_release(&migration_of(module)->steward);
 }
 
 static void migration_free(struct blx__module *module)

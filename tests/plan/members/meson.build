@@ -7,6 +7,7 @@ plan_members = executable('plan-members', files('host.c', 'story.c', '../period.
       '-Wl,--wrap=blx__format'])
 foreach name : ['clone', 'clone-in-shutdown', 'clone-of-shutdown', 'clone-sharded', 'clone-version-5',
     'crash-reboot', 'eviction-ends', 'hidden-boot-id', 'lagging-host', 'reboot', 'reboot-of-all', 'rise-to-boots',
-    'shorter-lease-lapse', 'shorter-lease-restart', 'shutdown-after-start', 'suspension']
+    'shorter-lease-lapse', 'shorter-lease-restart', 'shutdown-after-start', 'stop-of-member',
+    'suspension']
   test('plan-members-' + name, plan_members, args: [files(name + '.story')], suite: 'unit')
 endforeach

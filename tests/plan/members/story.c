@@ -263,9 +263,26 @@ static void change(char **args)
 	must(blx_service_set(story.client, "web", args[0], 0, NULL, &story.error));
 }
 
+static void stop_web(char **args)
+{
+	must(blx_service_stop(story.client, "web", NULL, &story.error));
+}
+
+static void start_web(char **args)
+{
+	must(blx_service_start(story.client, "web", NULL, &story.error));
+}
+
 static void kill_member(char **args)
 {
 	must(blx_testcluster_kill(story.cluster, member_of(args[0]), &story.error));
+}
+
+/* Its process ends too. */
+static void stop_member(char **args)
+{
+	must(blx_testcluster_stop(story.cluster, member_of(args[0]), &story.error));
+	kill_member(args);
 }
 
 static void restart_member(char **args)
@@ -357,6 +374,9 @@ static const struct script_command phrases[] = {
 	{"when an operator gives * up", evict},
 	{"when an operator undrains *", undrain},
 	{"when an operator changes web by *", change}, /* fields, in JSON */
+	{"when an operator stops web", stop_web},
+	{"when an operator starts web", start_web},
+	{"when the member of * stops", stop_member},
 	{"when the member of * is killed", kill_member},
 	{"when the member of * restarts", restart_member},
 	{"when the member of * is upgraded to version *", upgrade_member},

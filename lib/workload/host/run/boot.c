@@ -66,20 +66,16 @@ bool blx__boot_open(
 	return is_known;
 }
 
-static void write_ended(struct blx__work *work)
+static void write_ended(struct blx__boot *boot)
 {
-	struct blx__boot *boot = work->data;
 	char text[32];
 
 	(void)snprintf(text, sizeof text, "%" PRId64 "\n", boot->id);
 	(void)blx__private_write(boot->env->files, boot->data_dir, FILE_NAME, text, &boot->error);
 }
 
-static void on_ended(struct blx__work *work)
+static void note_ended(struct blx__boot *boot)
 {
-	struct blx__boot *boot = work->data;
-
-	INVARIANT(boot->state == BLX__BOOT_ENDING);
 	boot->state = BLX__BOOT_ENDED;
 	if (boot->error.code != 0) {
 		blx__log(BLX__LOG_WARN, "agent",
@@ -87,6 +83,19 @@ static void on_ended(struct blx__work *work)
 			"lease: %s",
 			boot->error.message);
 	}
+}
+
+static void on_work(struct blx__work *work)
+{
+	write_ended(work->data);
+}
+
+static void on_ended(struct blx__work *work)
+{
+	struct blx__boot *boot = work->data;
+
+	INVARIANT(boot->state == BLX__BOOT_ENDING);
+	note_ended(boot);
 	blx__env_post(boot->env, boot->wake);
 }
 
@@ -97,7 +106,16 @@ void blx__boot_end(struct blx__boot *boot, struct blx__post *wake)
 	boot->state = BLX__BOOT_ENDING;
 	boot->wake = wake;
 	blx_error_init(&boot->error);
-	boot->work = (struct blx__work){.run = write_ended, .done = on_ended, .data = boot};
+	boot->work = (struct blx__work){.run = on_work, .done = on_ended, .data = boot};
 	blx__list_init(&boot->work.link);
 	blx__env_submit(boot->env, BLX__QUEUE_DISK, &boot->work);
+}
+
+void blx__boot_end_now(struct blx__boot *boot)
+{
+	PRE(boot->id > 0 && boot->state == BLX__BOOT_RUNNING);
+
+	blx_error_init(&boot->error);
+	write_ended(boot);
+	note_ended(boot);
 }

@@ -49,5 +49,7 @@ bool blx__boot_open(
 /* Writes the file. Call it only when this boot runs no exclusive service, can start none, and will
  * renew no lease. After a failure the next boot waits for a fence. */
 void blx__boot_end(struct blx__boot *boot, struct blx__post *wake);
+/* Likewise when the loop has ended, while the directory is still locked. Blocks. */
+void blx__boot_end_now(struct blx__boot *boot);
 
 #endif

@@ -281,14 +281,16 @@ static bool is_leave_pending(struct blx__shutdown *shutdown, const struct blx__s
 
 /* ---- the end of the boot --------------------------------------------------------- */
 
-/* Without a service manager, nothing outlives the member. Only a process that has had a lease, or
- * stands down, knows all units of its host. */
+/* Only a process that has had a lease, or stands down, knows all units of its host. */
+static bool knows_all_units(const struct blx__agent *agent)
+{
+	return agent->found && !agent->lacks_own && !agent->shards.has_doubts;
+}
+
+/* Without a service manager, nothing outlives the member. */
 static bool may_retire(const struct blx__shutdown *shutdown, const struct blx__shutdown_view *view)
 {
-	const struct blx__agent *agent = shutdown->agent;
-
-	return view->boot != NULL && agent->found && !agent->lacks_own &&
-	       !agent->shards.has_doubts &&
+	return view->boot != NULL && knows_all_units(shutdown->agent) &&
 	       (!shutdown->target.is_down ||
 		       (is_leaving(shutdown) && shutdown->workloads->host_units == NULL));
 }
@@ -305,6 +307,25 @@ static bool may_run(const struct blx__agent_entry *entry, uint64_t now)
 	       (is_here(&entry->wish) || entry->wish.receiving || entry->stray ||
 		       entry->inherited) &&
 	       (!is_down || may_start);
+}
+
+bool blx__shutdown_leaves_no_unit(const struct blx__shutdown *shutdown)
+{
+	const struct blx__agent *agent = shutdown->agent;
+	uint64_t now = agent->ops->mono_ns(agent->data);
+	struct blx__list *at;
+
+	if (!knows_all_units(agent) || !agent->held || agent->holding) {
+		return false;
+	}
+	blx__list_foreach (at, &agent->entries) {
+		const struct blx__agent_entry *entry = entry_of(at);
+
+		if (!entry->wish.is_workload && (entry->is_held || may_run(entry, now))) {
+			return false;
+		}
+	}
+	return true;
 }
 
 /* Returns whether the member's stop waits. A program's runs have had their time already. */

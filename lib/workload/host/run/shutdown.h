@@ -94,6 +94,9 @@ bool blx__shutdown_is_asked(const struct blx__shutdown *shutdown);
 /* Call after each pass of the agent. Decides whether the member's stop waits any longer. */
 void blx__shutdown_step(struct blx__shutdown *shutdown, const struct blx__shutdown_view *view);
 
+/* Returns whether no exclusive unit of a service manager may run or start on this host. */
+bool blx__shutdown_leaves_no_unit(const struct blx__shutdown *shutdown);
+
 /* ANY THREAD: says that the member is about to stop. Returns whether that should wait. It ends by
  * itself, also if the loop is blocked. */
 bool blx__shutdown_delays_stop(struct blx__shutdown *shutdown, uint64_t now_ns);

@@ -679,6 +679,8 @@ void blx__steward_end(struct blx__steward *steward, void (*cb)(void *data), void
 	PRE(!steward->agent.ending);
 
 	blx__timer_stop(blx__group_env(steward->group), &steward->pause);
+	read_told(steward);
+	blx__steward_note_stop(steward);
 	blx__agent_end(&steward->agent);
 	steward->units->ops->close(steward->units, cb, data);
 }

@@ -75,6 +75,7 @@ struct blx__steward {
 	struct blx__boot boot;
 	int64_t recorded_boot; /* in the node's record; 0: none */
 	bool is_refused;       /* for another boot, and no lease has reached the guard since */
+	bool may_end_boot;     /* the member stops, and only runs of workloads may be left */
 	bool is_claiming;      /* a renewal waits until the record names this boot */
 
 	struct blx__lag lags[BLX__GROUPS_MAX];
@@ -143,6 +144,11 @@ int64_t blx__steward_boot_to_record(
 	const struct blx__steward *steward, const struct blx__host *record);
 /* Returns whether the node's record names another boot. */
 bool blx__steward_is_other_boot(const struct blx__steward *steward);
+/* Call when the member's stop begins, with a current recorded_boot. */
+void blx__steward_note_stop(struct blx__steward *steward);
+/* Call when the loop has ended. Gives finish to the runs that are left, and ends the boot if
+ * nothing of it can still work. Blocks. */
+void blx__steward_release(struct blx__steward *steward);
 
 /* In steward_v5.c. Call on each tick. */
 void blx__steward_await_original(struct blx__steward *steward);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Claims the node's lease for this boot (run/boot.h). */
+/* Claims the node's lease for this boot (run/boot.h), and ends the boot of an idle host. */
 #include "workload/host/run/steward.h"
 
 #include "cluster/group/clone_v5.h"
@@ -81,4 +81,26 @@ bool blx__steward_awaits_claim(const struct blx__steward *steward)
 bool blx__steward_is_other_boot(const struct blx__steward *steward)
 {
 	return steward->recorded_boot != 0 && steward->recorded_boot != steward->boot.id;
+}
+
+/* The file must keep the id of an earlier boot while the record names that one. The directory of a
+ * member that has failed may be another one by now. */
+void blx__steward_note_stop(struct blx__steward *steward)
+{
+	bool has_units = steward->workloads == NULL || steward->workloads->host_units != NULL;
+
+	steward->may_end_boot = steward->recorded_boot == steward->boot.id &&
+				!blx__group_info(steward->group)->failed &&
+				!blx__group_info(steward->group)->removed &&
+				(!has_units || blx__shutdown_leaves_no_unit(&steward->shutdown));
+}
+
+void blx__steward_release(struct blx__steward *steward)
+{
+	bool have_runs_ended =
+		steward->workloads == NULL || blx__workloads_finish_runs(steward->workloads);
+
+	if (steward->may_end_boot && have_runs_ended && steward->boot.state == BLX__BOOT_RUNNING) {
+		blx__boot_end_now(&steward->boot);
+	}
 }

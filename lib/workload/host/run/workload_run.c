@@ -104,15 +104,33 @@ struct blx__workload_run *blx__workload_run_create(struct blx__workloads *table,
 	return run;
 }
 
+static void call_finish(struct blx__workload_run *run)
+{
+	atomic_store(&run->until_ns, 0);
+	if (run->has_started && run->driver->finish != NULL) {
+		run->driver->finish(&run->workload, run->driver->data);
+	}
+	run->has_started = false;
+}
+
+/* A driver with observe cannot report, so its finish has to join the run's threads. */
+bool blx__workload_run_finish(struct blx__workload_run *run)
+{
+	blx_error why = BLX_ERROR_INIT;
+
+	call_finish(run);
+	if (run->driver->observe != NULL) {
+		return run->driver->finish != NULL;
+	}
+	return blx__workload_run_observe(run, &why) <= BLX_WORKLOAD_STOPPED;
+}
+
 void blx__workload_run_destroy(struct blx__workload_run *run)
 {
 	if (run == NULL) {
 		return;
 	}
-	atomic_store(&run->until_ns, 0);
-	if (run->has_started && run->driver->finish != NULL) {
-		run->driver->finish(&run->workload, run->driver->data);
-	}
+	call_finish(run);
 	blx__free((void *)run->args);
 	blx__free(run);
 }

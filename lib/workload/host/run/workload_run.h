@@ -31,6 +31,9 @@ struct blx__workload_run {
 /* NULL: out of memory. */
 struct blx__workload_run *blx__workload_run_create(struct blx__workloads *table,
 	const blx_driver_opts *driver, const struct blx__unit_setup *setup);
+/* Calls finish if that is due, and no other callback. Returns whether the run is known to have
+ * ended: its driver has said so, or is done when stop returns, or has observe and finish. */
+bool blx__workload_run_finish(struct blx__workload_run *run);
 /* Calls finish if that is due. NULL is allowed. */
 void blx__workload_run_destroy(struct blx__workload_run *run);
 

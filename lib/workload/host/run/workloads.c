@@ -683,18 +683,23 @@ void blx__workloads_init(
 	blx__timer_init(&table->timer, on_timer, table);
 }
 
-void blx__workloads_finish_runs(struct blx__workloads *table)
+bool blx__workloads_finish_runs(struct blx__workloads *table)
 {
 	struct blx__table_link *link;
+	bool have_ended = true;
 
 	for (size_t at = 0; (link = blx__table_first(&table->slots, &at)) != NULL; at++) {
 		for (; link != NULL; link = link->next) {
 			struct slot *slot = blx__container_of(link, struct slot, by_name);
 
+			if (slot->run != NULL && !blx__workload_run_finish(slot->run)) {
+				have_ended = false;
+			}
 			blx__workload_run_destroy(slot->run);
 			slot->run = NULL;
 		}
 	}
+	return have_ended;
 }
 
 void blx__workloads_finish(struct blx__workloads *table)

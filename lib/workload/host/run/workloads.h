@@ -65,8 +65,9 @@ static inline bool blx__workloads_hide_host(
 /* Its close() also closes host_units. */
 void blx__workloads_init(
 	struct blx__workloads *table, struct blx__env *env, struct blx__units *host_units);
-/* Call these two when the table is closed. The first gives finish to the runs that are left. */
-void blx__workloads_finish_runs(struct blx__workloads *table);
+/* Call these two when the table is closed. The first gives finish to the runs that are left, and
+ * returns whether all of them are known to have ended. */
+bool blx__workloads_finish_runs(struct blx__workloads *table);
 void blx__workloads_finish(struct blx__workloads *table);
 
 /* Stops all runs, and starts none from now on. They keep their leases. */
