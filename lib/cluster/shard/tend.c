@@ -242,6 +242,25 @@ static bool take_out_absent_leaver(struct blx__replica *replica, const struct bl
 	       take_vote(replica, absent);
 }
 
+static bool reaches_all(const struct blx__replica *replica, const struct blx__replicas *set)
+{
+	unsigned i = 0;
+
+	while (i < set->count && blx__group_reaches(replica->shards->system, set->ids[i])) {
+		i++;
+	}
+	return i == set->count;
+}
+
+/* Hands over if this member is not wanted. Returns whether a transfer has begun. */
+static bool give_way(struct blx__replica *replica, const struct blx__replicas *wanted)
+{
+	bool is_wanted = blx__replicas_have(wanted, blx__group_own_id(replica->group));
+	uint64_t id = is_wanted ? 0 : successor(replica, wanted);
+
+	return id != 0 && transfer(replica, id);
+}
+
 /* Removes a member that is not wanted: first those that are away, and this one last. */
 static bool take_out(struct blx__replica *replica, const struct blx__replicas *wanted)
 {
@@ -263,13 +282,10 @@ static bool take_out(struct blx__replica *replica, const struct blx__replicas *w
 		voter = voter == 0 || !is_there(replica, id) ? id : voter;
 	}
 	if (!can_do_with(replica, wanted)) {
-		return false;
+		/* The successor may have the link that this member lacks. */
+		return !reaches_all(replica, wanted) && give_way(replica, wanted);
 	}
-	if (voter != 0) {
-		return take_vote(replica, voter);
-	}
-	voter = blx__replicas_have(wanted, own) ? 0 : successor(replica, wanted);
-	return voter != 0 && transfer(replica, voter);
+	return voter != 0 ? take_vote(replica, voter) : give_way(replica, wanted);
 }
 
 static void on_floor_raised(const struct blx__response *response, void *data, uint64_t tag)
