@@ -21,6 +21,12 @@ test('unit-full-disk',
     include_directories: [inc_tests, inc_lib], link_with: lib_test_support,
     dependencies: [dep_blixard_sim, dep_criterion, dep_jansson, dep_threads]),
   suite: 'unit', timeout: 120)
+# libblixard-sim lacks blx_member_leave(), so this has its own copy of the steps, as libblixard-ops has.
+test('unit-leave',
+  executable('test-leave', files('rig.c', 'test_leave.c'), objects: lib_kit.extract_objects('leave.c'),
+    include_directories: [inc_tests, inc_lib], link_with: [lib_test_support, lib_base],
+    dependencies: [dep_blixard_sim, dep_criterion, dep_jansson, dep_threads]),
+  suite: 'unit', timeout: 120)
 if with_examples and get_option('b_sanitize') == 'none'
   test('example-testcluster', examples['testcluster'], suite: 'sim')
   test('example-fencing', find_program('examples.sh'), args: examples['fencing'], suite: 'sim',

@@ -69,10 +69,42 @@ static void begin_step(const struct leave *leave, int step)
 	}
 }
 
+/* Returns whether another member leads, and hears a majority of the remaining voters. That leader
+ * commits the removal, so this member needs no link to them. */
+static bool leader_has_majority(const struct leave *leave, const json_t *status)
+{
+	json_int_t timeout_ms = json_integer_value(json_object_get(status, "election_timeout_ms"));
+	const json_t *member;
+	json_t *health;
+	char *text = NULL;
+	unsigned voters = 0;
+	unsigned heard = 0;
+	size_t i;
+
+	if (field_is(status, "leader", "") || field_is(status, "leader", leave->name) ||
+		blx_health_get(leave->client, left_ms(leave) / 2 + 1, &text, NULL) != 0) {
+		return false;
+	}
+	health = json_loads(text, 0, NULL);
+	blx_free(text);
+	json_array_foreach(json_object_get(health, "members"), i, member)
+	{
+		if (json_is_true(json_object_get(member, "voter")) &&
+			!field_is(member, "name", leave->name)) {
+			voters++;
+			heard += json_integer_value(json_object_get(member, "heard_ms_ago")) <
+				 timeout_ms;
+		}
+	}
+	json_decref(health);
+	return 2 * heard > voters;
+}
+
 /* The leader decides, but only after the drain. A member that must stay should keep its services.
  */
-static int check_majority(const json_t *status, const char *name, blx_error *error)
+static int check_majority(const struct leave *leave, const json_t *status, blx_error *error)
 {
+	const char *name = leave->name;
 	const json_t *member;
 	unsigned voters = 0;
 	unsigned connected = 0;
@@ -85,7 +117,8 @@ static int check_majority(const json_t *status, const char *name, blx_error *err
 			connected += json_is_true(json_object_get(member, "connected"));
 		}
 	}
-	if (!field_is(status, "role", "voter") || 2 * connected > voters) {
+	if (!field_is(status, "role", "voter") || 2 * connected > voters ||
+		leader_has_majority(leave, status)) {
 		return 0;
 	}
 	if (voters == 0) {
@@ -163,7 +196,7 @@ static int run_steps(struct leave *leave, const json_t *status, blx_error *error
 		return blx__error_set(error, BLX_EPROTO, "the member did not report its name");
 	}
 	if (!leave->opts.force) {
-		rv = check_majority(status, leave->name, error);
+		rv = check_majority(leave, status, error);
 		rv = rv != 0 || leave->drain == NULL ? rv : drain_node(leave, error);
 	}
 	rv = rv != 0 ? rv : step_down(leave, error);
