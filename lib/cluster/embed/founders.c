@@ -4,6 +4,7 @@
 #include "cluster/offline/cut_off.h"
 #include "core/base/assert.h"
 #include "core/base/pin.h"
+#include "core/os/dir_owner.h"
 #include "core/os/tls/crypto.h"
 #include "core/os/tls/keys.h"
 
@@ -92,7 +93,9 @@ int blx__own_key(
 	int rv = blx__keypair_pin(files, dir, ret_pin, &why);
 
 	if (rv == BLX_ENOENT) {
-		return blx__keypair_create(files, dir, ret_pin, error);
+		/* A simulated file system has no other users. */
+		rv = files->ops->identify != NULL ? blx__dir_owner_check(dir, error) : 0;
+		return rv != 0 ? rv : blx__keypair_create(files, dir, ret_pin, error);
 	}
 	if (rv != 0) {
 		blx__error_copy(error, &why);

@@ -878,6 +878,26 @@ Test(life, root_does_not_begin_to_write_to_the_member_of_another_user, .init = b
 	cr_assert_eq(try_to_create(), 0, "root has run it before: %s", one.error.message);
 }
 
+Test(life, root_reads_the_key_of_another_user_but_makes_none, .init = begin, .fini = end)
+{
+	char pin[BLX_PIN_SIZE];
+	char key[256];
+
+	one_stop(&one);
+	if (geteuid() != 0) {
+		return;
+	}
+	cr_assert_eq(blx_node_key(one.data_dir, pin, &one.error), 0, "%s", one.error.message);
+	give(OTHER_UID, ".");
+	cr_assert_eq(blx_node_key(one.data_dir, pin, &one.error), 0, "%s", one.error.message);
+
+	(void)snprintf(key, sizeof key, "%s/key.pem", one.data_dir);
+	cr_assert_eq(unlink(key), 0);
+	one_says(&one, blx_node_key(one.data_dir, pin, &one.error), BLX_EPERM,
+		"run this as that user");
+	cr_assert_neq(access(key, F_OK), 0);
+}
+
 Test(life, a_member_that_cannot_read_a_file_of_root_names_the_remedy, .init = begin, .fini = end)
 {
 	int rv;
