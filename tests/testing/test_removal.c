@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A removal of a member leaves each shard group a majority. */
+/* A removal of a member leaves the cluster and each shard group a majority. */
 #include "rig.h"
 
 #include <stdio.h>
+#include <string.h>
 
 enum { MEMBERS = 5, PAUSE_MS = 3 * RIG_ELECTION_MS };
 
@@ -74,4 +75,36 @@ Test(removal, a_removed_member_that_still_answers_makes_no_majority)
 	for (uint32_t lead_ms = 60; lead_ms <= 160; lead_ms += 20) {
 		remove_two_voters(lead_ms);
 	}
+}
+
+/* The leader has heard nobody since the request, and has no acknowledgement in its term. */
+Test(removal, a_voter_that_had_no_time_to_answer_is_not_missing)
+{
+	for (uint32_t timeout_ms = 2; timeout_ms <= 32; timeout_ms *= 4) {
+		blx_client *client;
+		int rv;
+
+		rig_begin(MEMBERS, rig_first_seed());
+		client = rig_open(1);
+		OK(blx_leader_transfer(client, "n2", 0, &error));
+		OK(blx_leader_transfer(client, "n1", 0, &error));
+		rig_sleep(RIG_ELECTION_MS / 20); /* between two heartbeats */
+		rv = blx_member_remove(client, "n5", timeout_ms, &error);
+		cr_assert(rv == 0 || rv == BLX_ETIMEOUT, "%s", error.message);
+		rig_end();
+	}
+}
+
+Test(removal, a_voter_that_stays_silent_is_missing)
+{
+	blx_client *client;
+
+	rig_begin(3, rig_first_seed());
+	client = rig_open(1);
+	OK(blx_leader_transfer(client, "n1", 0, &error));
+	OK(blx_testcluster_pause(cluster, 3, PAUSE_MS, &error));
+	cr_assert_eq(blx_member_remove(client, "n2", 2 * RIG_ELECTION_MS, &error), BLX_ENOQUORUM,
+		"%s", error.message);
+	cr_assert_not_null(strstr(error.message, "n3 does not answer"), "%s", error.message);
+	rig_end();
 }

@@ -9,13 +9,15 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The voters get this many election timeouts to answer, or half of the request's timeout. */
+/* The voters get this many election timeouts to answer, or half of the request's timeout. A
+ * connected voter gets at least one, even if the request then times out. */
 #define PATIENCE_TIMEOUTS 3
 
 struct remaining {
 	unsigned voters;
 	unsigned available;
 	char missing[200]; /* the others, each with its cause */
+	bool is_early;     /* one of the others has not had the time to answer */
 };
 
 static uint64_t timeout_ns(const struct blx__group *group)
@@ -44,6 +46,12 @@ static const char *why_missing(
 										  : NULL;
 }
 
+static bool may_still_answer(struct blx__group *group, uint64_t id)
+{
+	return blx__peers_connected(group->info.peers, id) && !blx__disk_is_full(group, id) &&
+	       blx__group_now_ns(group) - group->changes.asked_ns < timeout_ns(group);
+}
+
 static struct remaining remaining_without(
 	struct blx__group *group, const struct blx__request *request, uint64_t id)
 {
@@ -64,6 +72,7 @@ static struct remaining remaining_without(
 		if (why == NULL) {
 			remaining.available++;
 		} else {
+			remaining.is_early |= may_still_answer(group, member->id);
 			(void)snprintf(remaining.missing + len, sizeof remaining.missing - len,
 				"%s%s %s", len > 0 ? ", " : "", member->name, why);
 		}
@@ -98,7 +107,8 @@ enum blx__majority_verdict blx__majority_check(
 		return BLX__MAJORITY_ADMITS;
 	}
 	if (request->since_ns > group->changes.asked_ns) {
-		group->changes.asked_ns = request->since_ns;
+		/* The request may be older than this member's leadership. */
+		group->changes.asked_ns = blx__group_now_ns(group);
 		group->changes.asked_index = blx__raft_committed(group->info.raft);
 	}
 	remaining = remaining_without(group, request, member->id);
@@ -106,7 +116,7 @@ enum blx__majority_verdict blx__majority_check(
 	if (remaining.voters == 0 || 2 * remaining.available > remaining.voters) {
 		return BLX__MAJORITY_ADMITS;
 	}
-	if (may_wait(group, request)) {
+	if (remaining.is_early || may_wait(group, request)) {
 		blx__group_defer(group, request);
 		return BLX__MAJORITY_WAITS;
 	}
