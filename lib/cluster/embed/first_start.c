@@ -98,7 +98,7 @@ static int refuse_dir(
 	const blx_node_opts *opts, const char *cause, const char *by, blx_error *error)
 {
 	return blx__error_set(error, BLX_ECLUSTER,
-		"open %.80s: its member %s; to enter the %s's cluster, move the directory away, "
+		"open %.80s: %s; to enter the %s's cluster, move the directory away, "
 		"and start again with the %s",
 		opts->data_dir, cause, by, by);
 }
@@ -107,7 +107,8 @@ static int check_invite(const blx_node_opts *opts, const struct blx__identity *o
 	const struct blx__invite *invite, blx_error *error)
 {
 	if (memcmp(own->cluster_id, invite->cluster_id, sizeof own->cluster_id) != 0) {
-		return refuse_dir(opts, "is of another cluster than the token", "token", error);
+		return refuse_dir(
+			opts, "its member is of another cluster than the token", "token", error);
 	}
 	if (invite->name[0] == BLX__INVITE_REUSABLE) {
 		return 0;
@@ -118,7 +119,8 @@ static int check_invite(const blx_node_opts *opts, const struct blx__identity *o
 	/* No token is made for the name of a member, so the cluster has removed this founder. An
 	 * old copy of its directory may not know that, and may even have a majority alone. */
 	return own->id < BLX__MEMBER_JOINED_ID_MIN
-		       ? refuse_dir(opts, "has never joined, so the token is for its successor",
+		       ? refuse_dir(opts,
+				 "it holds an initial member that the token's cluster has removed",
 				 "token", error)
 		       : 0;
 }
@@ -168,7 +170,8 @@ static int check_bundle(
 	founding = blx__bundle_founding(&bundle);
 	rv = check_name(opts, own, bundle.name, "bundle", error);
 	if (rv == 0 && !blx__found_is_cluster_of(&founding, own)) {
-		rv = refuse_dir(opts, "is of another cluster than the bundle", "bundle", error);
+		rv = refuse_dir(
+			opts, "its member is of another cluster than the bundle", "bundle", error);
 	}
 	if (rv == 0) {
 		(void)files->ops->remove(files, opts->bundle, NULL);

@@ -452,7 +452,7 @@ Test(first_start, runs_no_second_cluster_with_the_token_of_the_first, .init = be
 
 	cr_assert_eq(scratch_remove(a.dir), 0);
 	cr_assert_eq(rename(scratch_path(&scratch, "backup"), a.dir), 0);
-	assert_refused(&a, BLX_ECLUSTER, "has never joined");
+	assert_refused(&a, BLX_ECLUSTER, "an initial member that the token's cluster has removed");
 	cr_assert_eq(join_as(&a, "", for_a), BLX_EREMOVED, "%s", error.message);
 
 	cr_assert_eq(scratch_remove(a.dir), 0);
