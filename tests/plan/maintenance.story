@@ -51,7 +51,6 @@ when the maintenance of a begins
 when 2 s pass
 when web crashes
 when host a is cut off
-when host a is removed from the cluster
 then web runs nowhere for 30 s
 when a client deletes /:nodes/a
 then web runs on b within 3 s

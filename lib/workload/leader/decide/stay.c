@@ -40,6 +40,15 @@ static bool is_powered_off(const struct blx__scene *scene, const struct blx__sce
 	       (!scene->share.is_sharded || blx__scene_has_lapsed(service, node));
 }
 
+/* Nobody could end the maintenance of a node whose record was deleted. That of a removed member
+ * would keep the node from a new member, so it holds only what the old host may run without a
+ * lease. */
+static bool is_in_maintenance(
+	const struct blx__scene_service *service, const struct blx__scene_node *owner)
+{
+	return owner != NULL && owner->maintenance && (!owner->gone || service->awaits_host);
+}
+
 static void explain(struct blx__hand *hand, bool waits)
 {
 	struct blx__service *record = hand->service;
@@ -76,9 +85,8 @@ bool blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *s
 {
 	bool is_owned = service->owner[0] != '\0';
 	const struct blx__scene_node *node = is_owned ? blx__scene_owner_of(scene, service) : NULL;
-	/* Nobody could end the maintenance of a node whose record was deleted. */
 	bool in_maintenance =
-		is_owned ? node != NULL && node->maintenance : service->node_maintenance;
+		is_owned ? is_in_maintenance(service, node) : service->node_maintenance;
 	bool is_cut = is_powered_off(scene, service);
 	bool is_off = is_owned && (is_cut || service->waiver == BLX_WAIVER_HOST_OFF);
 	bool lacks_waiver = is_owned && service->waiver == BLX_WAIVER_NONE && service->awaits_host;
