@@ -38,7 +38,8 @@ static const struct {
 	[BLX__BECAUSE_NODE_DOUBTED] = {BLX_VERDICT_UNCONFIRMED, false, "its node @"},
 	[BLX__BECAUSE_NODE_UNFIT] = {BLX_VERDICT_DOWN, false, "its node @"},
 	[BLX__BECAUSE_LEASE_EXPIRED] = {BLX_VERDICT_DOWN, false,
-		"it has stopped, because the host lease of @ has expired"},
+		"it stops or has stopped, because the host lease of @ has expired or is not "
+		"renewed"},
 	[BLX__BECAUSE_OUTDATED] = {BLX_VERDICT_UNCONFIRMED, false,
 		"it was ready, but the replica of this member is outdated"}};
 

@@ -20,6 +20,10 @@
 	"'health':'Failed','status':'Failed','timestamp':'1970-01-01T00:01:00Z',"                  \
 	"'last_heartbeat':30"
 
+/* No record of a node shows that the fence has passed, so the service may still run. */
+#define NO_LEASE                                                                                   \
+	"it stops or has stopped, because the host lease of n1 has expired or is not renewed"
+
 static const struct {
 	const char *service;
 	const char *node;
@@ -57,8 +61,7 @@ static const struct {
 
 	/* The node. */
 	{"{" RUNS "}", "{'health':'Degraded','lease_fault':'full'}", 0, BLX_VERDICT_DOWN,
-		"it has stopped, because the host lease of n1 has expired; that node is Degraded: "
-		"full"},
+		NO_LEASE "; that node is Degraded: full"},
 	{"{" RUNS ",'shared':true}", "{'health':'Degraded','lease_fault':'full'}", 0,
 		BLX_VERDICT_UNCONFIRMED, "its node n1 is Degraded: full"},
 	{"{" RUNS "}", "{'health':'Degraded'}", 0, BLX_VERDICT_UNCONFIRMED,
@@ -74,9 +77,9 @@ static const struct {
 	{"{" RUNS "}", "{'status':'Failed','evicted':true}", 0, BLX_VERDICT_UNCONFIRMED,
 		"its node n1 was declared dead by an operator"},
 	{"{" RUNS "}", "{" LOST ",'lease':10000}", 0, BLX_VERDICT_DOWN,
-		"it has stopped, because the host lease of n1 has expired; that node is Failed: "
-		"the "
-		"leader does not hear it"},
+		NO_LEASE "; that node is Failed: the leader does not hear it"},
+	{"{" RUNS "}", "{" LOST ",'lease':10000,'gone':true}", 0, BLX_VERDICT_DOWN,
+		NO_LEASE "; that node was removed from the cluster"},
 	{"{" RUNS "}", "{" LOST ",'lease':60000}", 0, BLX_VERDICT_UNCONFIRMED,
 		"its node n1 is Failed: the leader does not hear it"},
 	{"{" RUNS ",'shared':true}", "{" LOST "}", 0, BLX_VERDICT_UNCONFIRMED,
@@ -92,7 +95,7 @@ static const struct {
 	{"{" RUNS "}", "{}", BLX_VERDICT_OUTDATED, BLX_VERDICT_UNCONFIRMED,
 		"it was ready, but the replica of this member is outdated"},
 	{"{" RUNS "}", "{}", BLX_VERDICT_OUTDATED | BLX_VERDICT_LEASE_EXPIRED, BLX_VERDICT_DOWN,
-		"it has stopped, because the host lease of n1 has expired"},
+		NO_LEASE},
 	{"{" RUNS ",'waiver':'InEffect'}", "{}", BLX_VERDICT_LEASE_EXPIRED, BLX_VERDICT_READY, ""}};
 
 static void decode(int kind, const char *json, void *ret_struct, blx_record **ret_record)
