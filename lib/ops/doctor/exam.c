@@ -141,8 +141,10 @@ static const struct {
 	[NODE] = {"node", "Check that host. Its services move to other nodes, unless their data or "
 			  "their definition keeps them there. \"blixard ls\" shows what is down."},
 	[NODE_GONE] = {"node",
-		"Wait until its services have stopped or moved. Until then a new member of that "
-		"name has no lease, and runs nothing. After a recovery, let its host join again."},
+		"Wait for the fence. If a service stays or was in maintenance, make sure that the "
+		"removed host is off, and run \"blixard node confirm-off NODE\". Until its "
+		"services have left, a new member of that name has no lease, and runs nothing. "
+		"After a recovery, let its host join again."},
 	[JOB] = {"job", "See \"blixard job status NAME\", and \"blixard job logs NAME\"."},
 	[DNS_NAME] = {"dns-name", "If clients find it by DNS, define it under a name of its own, "
 				  "of letters, digits and \"-\"."},
@@ -290,6 +292,18 @@ static const struct {
 		"missing, restore it first."},
 };
 
+/* These replace the remedies above if the member of NODE was removed, since it cannot come back. */
+static const char *const remedies_after_removal[sizeof checks / sizeof checks[0]] = {
+	[HOST_LEASE] = "Its node still belongs to the former member of that name. It gets the node "
+		       "and a lease when the services of that member have left.",
+	[STAY] = "Make sure that the removed host is off, and run \"blixard node confirm-off "
+		 "NODE\". A new member of that name can keep running.",
+	[DATA_STRANDED] =
+		"If the same machine joins again with its data, wait until \"blixard node ls\" "
+		"shows it as Active, and run \"blixard svc data NAME --current NODE\". Otherwise "
+		"restore the data on a node, and run \"blixard svc data NAME --accept OTHER\" with "
+		"that node."};
+
 const char *blx__exam_word(const char *name, char ret_word[EXAM_WORD_SIZE])
 {
 	char *end = ret_word;
@@ -376,6 +390,18 @@ static json_t *remedy_of(const struct exam *exam, const char *rest)
 	return blx__json_escaped(remedy);
 }
 
+static const char *choose_remedy(const struct exam *exam, enum check check)
+{
+	const char *name = exam->about.node != NULL ? exam->about.node : exam->scope.node;
+	const json_t *node = json_object_get(json_object_get(exam->survey, "nodes"), name);
+	/* A node with data has had a record. Other nodes may have yet to get one. */
+	bool is_removed =
+		node != NULL ? json_is_true(json_object_get(node, "gone")) : check == DATA_STRANDED;
+
+	return is_removed && remedies_after_removal[check] != NULL ? remedies_after_removal[check]
+								   : checks[check].remedy;
+}
+
 void blx__exam_add(
 	struct exam *exam, enum severity severity, enum check check, const char *format, ...)
 {
@@ -386,7 +412,7 @@ void blx__exam_add(
 	va_start(args, format);
 	finding = json_pack("{s:s, s:s, s:o, s:o}", "severity",
 		severity == CRITICAL ? "critical" : "warning", "check", checks[check].name, "text",
-		json_vsprintf(format, args), "remedy", remedy_of(exam, checks[check].remedy));
+		json_vsprintf(format, args), "remedy", remedy_of(exam, choose_remedy(exam, check)));
 	va_end(args);
 	exam->about = (struct subject){0};
 	exam->failed = json_array_insert_new(exam->list, at, finding) != 0 || exam->failed;

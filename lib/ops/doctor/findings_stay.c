@@ -38,7 +38,9 @@ void blx__findings_check_stay(struct exam *exam, const char *name, const json_t 
 
 void blx__findings_check_maintenance(struct exam *exam, const char *name, const json_t *node)
 {
-	if (json_is_true(json_object_get(node, "maintenance"))) {
+	/* What the maintenance of a removed member still holds has a finding of its own. */
+	if (json_is_true(json_object_get(node, "maintenance")) &&
+		!json_is_true(json_object_get(node, "gone"))) {
 		blx__exam_add(exam, WARNING, NODE_MAINTENANCE,
 			"the node %s is in maintenance: nothing restarts or moves its services",
 			name);

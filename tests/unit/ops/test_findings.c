@@ -640,6 +640,28 @@ Test(findings, the_remedy_for_a_lost_lease_follows_its_cause)
 	assert_advises(NO_LEASE("term 1"), "host-lease", "a guard that starts");
 }
 
+#define GONE_B(fields) "'nodes': {'a': {}, 'b': {'gone': true" fields "}}"
+#define DATA_ON_B      "'services': {'db': {'data_nodes': ['b']}}"
+
+Test(findings, the_advice_for_a_removed_member_does_not_need_that_member)
+{
+	static const char *const cases[][3] = {
+		{"{" GONE_B("") "}", "node", "\"blixard node confirm-off b\""},
+		{"{" GONE_B("") ", 'services': {'db': {'reason': 'NodeSilent', 'seen_node': 'b'}}}",
+			"stay", "is off, and run \"blixard node confirm-off b\". A new member"},
+		{"{" GONE_B("") "," DATA_ON_B "}", "data", "\"blixard svc data db --current b\""},
+		{"{" DATA_ON_B "}", "data", "\"blixard svc data db --accept OTHER\""},
+		{"{'nodes': {'b': {'draining': true}}," DATA_ON_B "}", "data",
+			"\"blixard node drain b --copy-data\""}};
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		assert_advises(survey_with("", "", cases[i][0]), cases[i][1], cases[i][2]);
+	}
+	assert_advises(survey_with("b", "host_lease_left_seconds 0", "{" GONE_B("") "}"),
+		"host-lease", "the former member");
+	assert_finds(survey_with("", "", "{" GONE_B(", 'maintenance': true") "}"), "node");
+}
+
 #define LISTS(node, report)                                                                        \
 	survey_with("", "",                                                                        \
 		"{'nodes': {'a': {}, 'b': {}}, 'reports': {'" node "': {" report "}},"             \
