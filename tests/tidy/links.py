@@ -34,10 +34,14 @@ CIRCLES = {
               "cluster/raft/guard_vote".split()):
         "one raft_io; each file has one fault of libraft, and enters and leaves by guard.c",
     frozenset("workload/leader/decide/place/address workload/leader/decide/hand workload/leader/decide/scene/scene "
-              "workload/leader/decide/place/vip workload/leader/decide/stay workload/leader/decide/uses".split()):
+              "workload/leader/decide/place/vip workload/leader/decide/stay workload/leader/decide/uses "
+              "workload/leader/decide/namesakes".split()):
+        "each write of a service names its hosts by their members, and forgetting a host is a step; "
         "one step: it takes its unit and its address and writes its use, and a use that differs begins a step; "
         "the scene asks whether a service stays, and the steps of one that stays read the scene; "
         "a step places the address of a deployment by the ready copies of the scene",
+    frozenset("cluster/shard/planner cluster/shard/removal cluster/shard/removal_v5".split()):
+        "a removal writes maps by the planner, which below cluster version 6 asks the removal who is leaving",
     frozenset("workload/host/decide/agent workload/host/decide/stay_host".split()):
         "one decision of a host: for any service, and for one that stays without a quorum",
     frozenset("workload/leader/decide/copies/copies workload/leader/decide/copies/rollout".split()):
@@ -66,7 +70,7 @@ CIRCLES = {
     frozenset("core/os/uv_env core/os/uv_work".split()):
         "one env: its loop, and its other threads",
     frozenset("workload/host/run/agent workload/host/run/agent_check workload/host/run/agent_do "
-              "workload/host/run/agent_fence "
+              "workload/host/run/agent_fence workload/host/run/agent_old_hold "
               "workload/host/run/agent_index workload/host/run/agent_list workload/host/run/agent_migrate "
               "workload/host/run/agent_ports workload/host/run/agent_shards workload/host/run/driver_unit "
               "workload/host/run/agent_data workload/host/run/agent_data_copy workload/host/run/data_survey "
