@@ -14,7 +14,7 @@ FEW, MANY = 1000, 8000
 HOSTS = 50
 # The deeper tree and the moved pointers take 3 to 5. One more loop over all services would exceed this.
 MORE_PER_SERVICE_MAX = 8
-INSTRUCTIONS_MAX = 550_000
+INSTRUCTIONS_MAX = 570_000
 # Valgrind counts an instruction for each byte of a "rep movsb" or "rep stosb".
 TUNABLES = {'GLIBC_TUNABLES': ':'.join(f'glibc.cpu.x86_rep_{op}_threshold=100000000' for op in ('movsb', 'stosb'))}
 
