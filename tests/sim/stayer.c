@@ -243,6 +243,12 @@ static bool is_staying(const struct blx__service *service)
 	       service->migration[0] == '\0' && blx__waiver_is_asked(service);
 }
 
+/* An operator's restart checks the data, and is only a stop if that data is wrong. */
+static bool awaits_data_check(const struct blx__service *service)
+{
+	return service->restart > service->restarted && service->data.path[0] != '\0';
+}
+
 static void judge_maintenance(struct sim_world *world, const struct blx__service *before,
 	const struct blx__service *after, unsigned number)
 {
@@ -278,7 +284,8 @@ static void judge(struct sim_cluster *cluster, const struct blx__service *before
 		struct sim_unit *unit = &host->manager.list[number];
 		bool is_here = strcmp(host->name, after->seen_node) == 0 && !is_lost(host);
 
-		unit->must_stay = is_here && is_staying(after) && (unit->must_stay || is_reported);
+		unit->must_stay = is_here && is_staying(after) && !awaits_data_check(after) &&
+				  (unit->must_stay || is_reported || awaits_data_check(before));
 		unit->leased_epoch =
 			is_here && after->owner[0] != '\0' && after->waiver == BLX_WAIVER_NONE
 				? (uint64_t)after->epoch
