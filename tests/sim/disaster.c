@@ -453,6 +453,9 @@ static bool first_member_start(struct sim_disaster *disaster, struct sim_member 
 		sim_fail(world_of(disaster), "restore: %s", error.message);
 		return false;
 	}
+	for (unsigned i = 0; i < host->cluster->count; i++) {
+		host->cluster->members[i].released_id = 0; /* the ids begin again */
+	}
 	host->cluster->restored_ns = disaster->joined_ns[host->number] = world_of(disaster)->now_ns;
 	host->state = SIM_MEMBER_DOWN;
 	(void)sim_member_start(host);
