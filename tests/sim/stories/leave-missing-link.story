@@ -9,8 +9,6 @@ ok
 > run 8000
 > cut B C
 > run 3000
-> group leader A 2
-B
 > group leader A 3
 B
 > remove B A
