@@ -183,15 +183,21 @@ void sim_gap_note_host(const struct sim_availability *judge, struct sim_gap *gap
 	const struct sim_claim *claim, enum sim_cause cause)
 {
 	const struct blx__service *service = claim->service;
+	struct sim_times times = judge->times;
 
+	/* These are the times for the service that is judged, and this may be its partner. */
+	if (claim->node != NULL && blx__service_host(service)[0] != '\0') {
+		times.lease_ns =
+			sim_later_ns(times.lease_ns, (uint64_t)claim->node->lease * SIM_MS);
+	}
 	gap->causes |= 1U << cause;
-	gap->lease_ns = sim_later_ns(gap->lease_ns, judge->times.lease_ns);
+	gap->lease_ns = sim_later_ns(gap->lease_ns, times.lease_ns);
 	/* Without a lease that the node's member wrote, the leader must assume the longest. */
 	if (blx__service_host(service)[0] != '\0' &&
 		(claim->node == NULL || claim->node->member == 0 || claim->node->lease == 0)) {
 		gap->lease_ns = BLX__SETTING_LEASE_MAX_MS * SIM_MS;
 	}
-	gap->failover_ns = sim_later_ns(gap->failover_ns, sim_failover_ns(&judge->times, service));
+	gap->failover_ns = sim_later_ns(gap->failover_ns, sim_failover_ns(&times, service));
 }
 
 /* Each of the failures that a service may have on one host begins the times again. Each further
