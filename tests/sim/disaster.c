@@ -472,15 +472,24 @@ static void host_join(struct sim_disaster *disaster, struct sim_member *host)
 	struct sim_cluster *cluster = disaster->guest.cluster;
 
 	for (unsigned tries = 0; host->state == SIM_MEMBER_GONE; tries++) {
+		struct sim_member *leader;
+		bool is_left;
+
 		if (!await(disaster, has_leader, "nobody leads the new cluster")) {
 			return;
 		}
-		if (tries == 3) {
+		if (tries == 5) {
 			sim_fail(cluster->world, "restore: %s cannot join", host->name);
 		}
+		leader = sim_cluster_leader(cluster);
+		/* An attempt that has failed may have left a member of that name. */
+		is_left = blx__group_member_id(leader->node->group, host->name) != 0;
 		(void)sim_admin_ask(
-			disaster->admin, sim_cluster_leader(cluster), BLX__OP_JOIN, host);
+			disaster->admin, leader, is_left ? BLX__OP_REMOVE : BLX__OP_JOIN, host);
 		(void)await(disaster, has_idle_admin, "a join does not end");
+		if (is_left) {
+			host->removed = host->manager.written_off = false;
+		}
 	}
 	disaster->joined_ns[host->number] = cluster->world->now_ns;
 }
