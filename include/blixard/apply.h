@@ -100,7 +100,8 @@ BLX_API int blx_apply_run(
 /*
  * Waits until all that the files of the last run want running is ready in its new definition. That
  * includes other users of a changed file, the runs of jobs without a calendar, and what the run has
- * set to Stopped. Adds "not_ready" to the result, with the cause for each entry.
+ * set to Stopped. Adds "not_ready" to the result, with the cause for each entry. A service that
+ * has just started must also stay ready for 2 s, or until the timeout.
  *
  * BLX_EFAILED: the rest cannot get ready by itself, such as a failed rollout, canaries that await
  * their promotion, or a pending restart. BLX_ETIMEOUT: the cluster goes on. BLX_ECONFLICT: all is

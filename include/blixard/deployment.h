@@ -88,7 +88,8 @@ BLX_API int blx_deployment_status(blx_client *client, const char *name, const bl
  *
  * BLX_EFAILED: the version has failed, and the message says why. If the cluster reverts it, the
  * call first waits for that, as long as there is time. BLX_ECONFLICT: a later version has replaced
- * it. BLX_ETIMEOUT: the message says how far the rollout is; it continues.
+ * it before it was complete, or the deployment was stopped or started meanwhile. BLX_ETIMEOUT: the
+ * message says how far the rollout is; it continues.
  */
 BLX_API int blx_deployment_wait(blx_client *client, const char *name, uint64_t version,
 	uint32_t timeout_ms, blx_error *error);

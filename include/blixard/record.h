@@ -139,6 +139,13 @@ enum blx_record_kind {
 	 *	node_members     list of JSON objects with "node" and "member": the id of the member
 	 *	                 that this record means by a node's name. When another member has
 	 *	                 taken that name, seen_node becomes "NAME@former"
+	 *	start_request, stop_request
+	 *	                 the numbers of the last start or restart, and of the last stop,
+	 *	                 from one sequence. The calls of service.h raise them
+	 *	outcomes         list of JSON objects, oldest first: how the requests from "first"
+	 *	                 to "last" have ended. "result" is "Done", "Failed" or "Overruled".
+	 *	                 A failure has "reason", "cause" and "node"; "killed" is as below
+	 *	killed           boolean: the last stop of its unit took SIGKILL
 	 *	vm               boolean: the leader derives this service from the VM of the same
 	 *	                 name. Only the functions of vm.h start, stop and change it
 	 *	guest_address    the first address of that VM, if it has ports; empty: none
@@ -259,6 +266,8 @@ enum blx_record_kind {
 	 *	epoch, restarted, reason, detail
 	 *	                 those of its service
 	 *	copy_of, copy_digest
+	 *	                 as in a service
+	 *	start_request, stop_request, outcomes
 	 *	                 as in a service
 	 *	claims           list: its keys below /:claims, one for each address
 	 *	allocated        integer: a bit for each value that the start under way took from a

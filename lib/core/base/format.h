@@ -121,6 +121,9 @@
 /* The first version whose members report their links. */
 #define BLX__FORMAT_LINKS 6
 
+/* The first version that stores the outcomes of requests: record/service/outcome.h. */
+#define BLX__FORMAT_OUTCOMES 6
+
 /* The formats that have an extension. */
 enum blx__format_place {
 	BLX__FORMAT_ENTRY = 0,    /* machine/command.h */

@@ -134,6 +134,37 @@ struct blx__node_member {
 	int64_t member;
 };
 
+/* What has become of an operator's request. */
+enum blx__result {
+	BLX__RESULT_NONE = 0, /* there was no request */
+	BLX__RESULT_PENDING = 1,
+	BLX__RESULT_DONE = 2,
+	BLX__RESULT_FAILED = 3,
+	BLX__RESULT_OVERRULED = 4 /* by a later request */
+};
+
+#define BLX__OUTCOMES_MAX 4
+
+/* How the requests with the numbers from first to last have ended (service/outcome.h). */
+struct blx__outcome {
+	int64_t first;
+	int64_t last;
+	int result; /* enum blx__result */
+	int killed; /* 1: the stop that they needed took SIGKILL */
+	/* Of a failure. */
+	int reason;               /* enum blx_reason */
+	char node[BLX_NAME_SIZE]; /* empty: no node fits */
+	char cause[BLX__DETAIL_MAX];
+};
+
+/* The starts, restarts and stops of a service or a VM (service/outcome.h). */
+struct blx__requests {
+	int64_t start_request; /* the number of the last start or restart; 0: none */
+	int64_t stop_request;  /* likewise, from the same sequence */
+	size_t outcomes_count;
+	struct blx__outcome outcomes[BLX__OUTCOMES_MAX]; /* oldest first */
+};
+
 /* Of the service of a job (job/job.h), for its last run. The host writes those from Claimed on.
  */
 enum blx__job_state {
@@ -182,6 +213,9 @@ struct blx__service {
 	char colocation[BLX_NAME_SIZE]; /* services with the same one are placed and moved as one */
 	size_t parts_count; /* units that start before it in this order, and stop after it */
 	char parts[BLX__PARTS_MAX][256];
+
+	struct blx__requests requests;
+	int killed; /* 1: its host reports that the last stop took SIGKILL */
 
 	/* Its data (service/data.h). */
 	struct blx__data data;
@@ -320,6 +354,8 @@ struct blx__host {
 	int maintenance;
 	int64_t drain_deadline; /* time at which remaining services are stopped; 0: none */
 	int copy_data;          /* 1: the drain takes local data along */
+	int drain_result;       /* enum blx__result. Written by the leader, like the next. */
+	char drain_cause[BLX__DETAIL_MAX];
 	/* Written by the leader while services are sharded (decide/lapse.c). */
 	int64_t lease_epoch;
 	int64_t fenced_stop; /* ms */
@@ -460,6 +496,7 @@ struct blx__vm {
 	char after[BLX__VALUES_MAX][BLX_NAME_SIZE];
 	char started_by[BLX__HASH_SIZE]; /* for people */
 	int forced;                      /* 1: the last start lets hosts ignore config_hash */
+	struct blx__requests requests;
 
 	/* Written by the leader, like state and host_node. */
 	int phase; /* enum blx__vm_phase */
@@ -504,6 +541,7 @@ struct blx__migration {
 	int error_reason;             /* enum blx_reason of the rollback; None: no rollback */
 	char error[BLX__DETAIL_MAX];  /* the same for people */
 	int64_t ended_at;             /* set for completed migrations */
+	int result;                   /* likewise; enum blx__result */
 
 	/* Of a colocation: all services that move. The leader writes it when Preparing ends. */
 	size_t services_count;

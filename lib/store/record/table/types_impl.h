@@ -51,6 +51,8 @@
 
 /* The names of enum blx_reason. */
 extern const char *const blx__reason_names[];
+/* The names of enum blx__result. */
+extern const char *const blx__result_names[];
 
 #define REASON(of_, field)                                                                         \
 	ENUM(of_, field, blx__reason_names), .since = BLX__FORMAT_HOST_REPORTS,                    \

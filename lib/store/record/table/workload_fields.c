@@ -143,6 +143,8 @@ const char *const blx__reason_names[] = {"None", "NoPlace", "OutOfMemory", "Unit
 	"ServiceGone", "NoAddress", "CopyFailed", "GatePending", "UnitActive", "UnitUnavailable",
 	"CheckFailed", "DependencyPending", "GuestLost", "GuestPaused", "NoData", NULL};
 
+const char *const blx__result_names[] = {"None", "Pending", "Done", "Failed", "Overruled", NULL};
+
 /* The record takes the names of all states, but members act only on these. */
 #define WANTED(of) ENUM(of, wanted, service_states), HARMLESS, .choices = wanted_states
 #define CPU(of)    CPUS(of, cpu), HARMLESS, DEFINED("CPU to reserve.")

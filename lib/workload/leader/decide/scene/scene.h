@@ -60,6 +60,7 @@ struct blx__scene_service {
 	uint8_t obstacles;    /* service/movable.h */
 	bool is_job;          /* job/job.h */
 	bool needs_agreement; /* a restart is due, with another stop timeout than the agreed one */
+	bool has_outcome_due; /* service/outcome.h */
 	uint8_t unreachable_ports; /* service/ports.h */
 	bool passes_check;         /* service/ready.h */
 	int32_t grace_ms;          /* of its check; 0: it has none */
@@ -367,6 +368,7 @@ struct blx__scene {
 	bool has_colocations;          /* likewise */
 	bool has_use_ports;            /* likewise */
 	bool has_host_members;         /* likewise */
+	bool has_outcomes;             /* likewise */
 	size_t next_explained;         /* index of the service at which decide/gates.c continues */
 	size_t next_checked;           /* index of the next service whose constraints are checked */
 	size_t next_deployment;        /* index of the next one to decide for */
