@@ -134,98 +134,98 @@ sanitize = get_option('b_sanitize')
 plain = sanitize == 'none'
 part = {'none': 0, 'address,undefined': 1, 'thread': 2}.get(sanitize, 1)
 
-# Each kind of run has its arguments, its first seed, and its numbers of seeds: in the plain build of
-# the tier 'ci', with ASan, with TSan, in the plain build with the tier 'all', and fresh ones for each
-# commit, which the default tier runs. The tier 'ci' runs the first fifth of those with ASan.
+# Each kind of run has its arguments, its first seed, and its numbers of seeds: with ASan, with TSan and in
+# the plain build, all in the tier 'all'; and fresh ones for each commit, which the default tier runs. The tier
+# 'ci' runs the first fifth of those with ASan. It repeats none without a sanitizer: most changes give a seed
+# another course, so a fixed seed tests the same as a fresh one.
 foreach name, kind : {
-    'seeds': [[], 1, [110, 40, 40, 800, 20]],
-    'twice': [['--twice'], 1, [10, 10, 5, 50, 1]],
+    'seeds': [[], 1, [40, 40, 800, 20]],
+    'twice': [['--twice'], 1, [10, 5, 50, 1]],
     # Two regions: many entries under way, and entries that are not sent again.
-    'far': [['--far'], 1, [15, 10, 3, 60, 2]],
+    'far': [['--far'], 1, [10, 3, 60, 2]],
     # Services with their managers: one copy at a time, whatever happens.
-    'services': [['--services'], 1, [80, 40, 10, 300, 20]],
-    'services-twice': [['--services', '--twice'], 1, [4, 2, 1, 30, 1]],
+    'services': [['--services'], 1, [40, 10, 300, 20]],
+    'services-twice': [['--services', '--twice'], 1, [2, 1, 30, 1]],
     # A job never runs twice at once, and no run or due time is repeated.
-    'jobs': [['--services', '--calendar'], 1, [6, 3, 1, 100, 3]],
-    'suspended-jobs': [['--services', '--calendar', '--faults=suspend'], 1, [3, 1, 1, 30, 2]],
-    'sharded-jobs': [['--groups', '--services', '--calendar'], 1, [2, 1, 1, 8, 2]],
+    'jobs': [['--services', '--calendar'], 1, [3, 1, 100, 3]],
+    'suspended-jobs': [['--services', '--calendar', '--faults=suspend'], 1, [1, 1, 30, 2]],
+    'sharded-jobs': [['--groups', '--services', '--calendar'], 1, [1, 1, 8, 2]],
     # A service that hangs is restarted, and all end up ready or waiting for another.
-    'checks': [['--services', '--checks'], 1, [10, 5, 1, 100, 5]],
+    'checks': [['--services', '--checks'], 1, [5, 1, 100, 5]],
     # All that a site has, together.
-    'site': [['--site'], 1, [6, 3, 1, 6, 32]],
-    'site-no-data': [['--site', '--no-data'], 1, [2, 1, 1, 100, 3]],
-    'sharded-site': [['--groups', '--site'], 1, [1, 1, 1, 8, 3]],
+    'site': [['--site'], 1, [3, 1, 6, 32]],
+    'site-no-data': [['--site', '--no-data'], 1, [1, 1, 100, 3]],
+    'sharded-site': [['--groups', '--site'], 1, [1, 1, 8, 3]],
     # A service that ends on a host that lags in its group does not count as ready.
-    'lagging-host': [['--groups', '--site', '--faults=none', '--chaos-ms=3000'], 1, [2, 1, 1, 30, 2]],
+    'lagging-host': [['--groups', '--site', '--faults=none', '--chaos-ms=3000'], 1, [1, 1, 30, 2]],
     # Rollouts and drains keep the minimum of copies, and a bad version is reverted.
-    'rollouts': [['--services', '--copies'], 1, [10, 5, 1, 100, 5]],
-    'sharded-rollouts': [['--groups', '--services', '--copies'], 1, [2, 1, 1, 8, 2]],
+    'rollouts': [['--services', '--copies'], 1, [5, 1, 100, 5]],
+    'sharded-rollouts': [['--groups', '--services', '--copies'], 1, [1, 1, 8, 2]],
     # Services and VMs that stay or are in maintenance: never twice, and never stopped by a fault.
-    'stay': [['--services', '--stay'], 1, [20, 10, 3, 200, 10]],
-    'stay-vms': [['--vms', '--stay'], 1, [6, 3, 1, 60, 2]],
-    'stay-sharded': [['--groups', '--services', '--stay'], 1, [3, 1, 1, 16, 2]],
+    'stay': [['--services', '--stay'], 1, [10, 3, 200, 10]],
+    'stay-vms': [['--vms', '--stay'], 1, [3, 1, 60, 2]],
+    'stay-sharded': [['--groups', '--services', '--stay'], 1, [1, 1, 16, 2]],
     # Fence agents that fail, hang or answer late: never twice.
-    'fence-agents': [['--services', '--stay', '--fence-agents'], 1, [4, 2, 1, 200, 2]],
+    'fence-agents': [['--services', '--stay', '--fence-agents'], 1, [2, 1, 200, 2]],
     # No service of a colocation gets a node while another one runs elsewhere.
-    'colocation': [['--services', '--colocation'], 1, [10, 5, 1, 200, 5]],
-    'colocation-sharded': [['--groups', '--services', '--colocation'], 1, [2, 1, 1, 16, 2]],
+    'colocation': [['--services', '--colocation'], 1, [5, 1, 200, 5]],
+    'colocation-sharded': [['--groups', '--services', '--colocation'], 1, [1, 1, 16, 2]],
     # VMs with their hypervisors: one guest at a time, never an outdated one, and nothing left over.
-    'vms': [['--vms'], 1, [50, 30, 10, 300, 10]],
+    'vms': [['--vms'], 1, [30, 10, 300, 10]],
     # Shards: strictly serializable over all groups, while slots move.
-    'groups': [['--groups'], 1, [16, 8, 3, 40, 6]],
+    'groups': [['--groups'], 1, [8, 3, 40, 6]],
     # Each group reads its commands from the shared log again, for its start and for its followers.
-    'groups-lean': [['--groups', '--lean'], 41, [5, 3, 1, 12, 2]],
+    'groups-lean': [['--groups', '--lean'], 41, [3, 1, 12, 2]],
     # Services and VMs in shards, while the rule comes and goes, and single replicas lag.
-    'sharded-services': [['--groups', '--services'], 1, [8, 3, 1, 16, 4]],
-    'sharded-vms': [['--groups', '--vms'], 1, [4, 2, 1, 8, 2]],
+    'sharded-services': [['--groups', '--services'], 1, [3, 1, 16, 4]],
+    'sharded-vms': [['--groups', '--vms'], 1, [2, 1, 8, 2]],
     # Two clusters: a follower shows a prefix of its source, and no write is lost unseen.
-    'regions': [['--regions'], 1, [25, 10, 3, 100, 10]],
+    'regions': [['--regions'], 1, [10, 3, 100, 10]],
     # A disk that is full is no reason to end, nor not to start; and what members write does not fill
     # even a small one.
-    'full-disk': [['--faults', 'kill,power,stop,partition,full'], 1, [40, 20, 15, 400, 2]],
+    'full-disk': [['--faults', 'kill,power,stop,partition,full'], 1, [20, 15, 400, 2]],
     'small-disk': [['--faults', 'kill,power,stop', '--disk-bytes', '8388608', '--chaos-ms', '20000'],
-      1, [8, 6, 5, 100, 1]],
+      1, [6, 5, 100, 1]],
     # Leases for reads: never stale with clocks within their bound.
-    'leases': [['--leases'], 1, [30, 20, 15, 200, 2]],
+    'leases': [['--leases'], 1, [20, 15, 200, 2]],
     # Access rules: what they forbid is not done, also while they change. And nobody is taken for a
     # member without its key.
-    'rules': [['--rules'], 1, [30, 20, 15, 200, 2]],
+    'rules': [['--rules'], 1, [20, 15, 200, 2]],
     # Without faults, also not by a copy of all that it has.
-    'copies': [['--rules', '--faults=none'], 1, [10, 8, 4, 60, 2]],
+    'copies': [['--rules', '--faults=none'], 1, [8, 4, 60, 2]],
     # From one voter to two or three, and back.
-    'grow': [['--grow'], 1, [50, 40, 15, 600, 2]],
+    'grow': [['--grow'], 1, [40, 15, 600, 2]],
     # Autopilot: a rolling reboot of three of five keeps the quorum, and all vote again after faults.
-    'autopilot': [['--autopilot'], 1, [16, 6, 2, 100, 2]],
+    'autopilot': [['--autopilot'], 1, [6, 2, 100, 2]],
     # Disks that go back are noticed and refilled, and a rebuild under faults loses nothing.
-    'restores': [['--restores'], 1, [10, 4, 2, 100, 2]],
-    'groups-rebuilds': [['--groups', '--restores'], 1, [2, 1, 1, 20, 2]],
+    'restores': [['--restores'], 1, [4, 2, 100, 2]],
+    'groups-rebuilds': [['--groups', '--restores'], 1, [1, 1, 20, 2]],
     # Graceful stops, a clock that jumps by years, long leases, backups and recoveries.
-    'upkeep': [['--upkeep'], 2, [12, 4, 2, 60, 2]],
+    'upkeep': [['--upkeep'], 2, [4, 2, 60, 2]],
     # What access rules forbid is done in no group.
-    'groups-rules': [['--groups', '--rules'], 1, [5, 2, 1, 30, 2]],
+    'groups-rules': [['--groups', '--rules'], 1, [2, 1, 30, 2]],
     # Exclusive services never run twice across promotions.
-    'regions-services': [['--regions', '--services'], 1, [8, 3, 1, 50, 2]],
+    'regions-services': [['--regions', '--services'], 1, [3, 1, 50, 2]],
     # A rolling upgrade to a later version of the formats, with ways back while one member is old.
-    'upgrade': [['--upgrade'], 1, [25, 20, 15, 400, 2]],
-    'upgrade-groups': [['--upgrade', '--groups'], 1, [8, 2, 1, 60, 2]],
-    'upgrade-services': [['--upgrade', '--services'], 1, [16, 4, 2, 100, 2]],
+    'upgrade': [['--upgrade'], 1, [20, 15, 400, 2]],
+    'upgrade-groups': [['--upgrade', '--groups'], 1, [2, 1, 60, 2]],
+    'upgrade-services': [['--upgrade', '--services'], 1, [4, 2, 100, 2]],
   }
   args = kind[0] + ['-j', '2']
   before = kind[1] - 1
   counts = kind[2]
-  first = part == 1 ? (counts[1] + 4) / 5 : counts[part]
-  last = plain ? counts[3] : counts[part]
+  first = part == 1 ? (counts[0] + 4) / 5 : counts[plain ? 2 : 1]
   test('sim-' + name, blixard_sim,
     args: args + ['--seeds', '@0@..@1@'.format(before + 1, before + first)],
-    suite: 'sim', timeout: 300)
-  if last > first
+    suite: plain ? ['sim', 'all'] : 'sim', timeout: plain ? 900 : 300)
+  if part == 1 and counts[0] > first
     test('sim-' + name + '-rest', blixard_sim,
-      args: args + ['--seeds', '@0@..@1@'.format(before + first + 1, before + last)],
+      args: args + ['--seeds', '@0@..@1@'.format(before + first + 1, before + counts[0])],
       suite: ['sim', 'all'], timeout: 900)
   endif
-  assert(counts[4] > 0, name + ' needs fresh seeds')
+  assert(counts[3] > 0, name + ' needs fresh seeds')
   if plain
-    test('sim-' + name + '-fresh', blixard_sim, args: args + ['--fresh', counts[4].to_string()],
+    test('sim-' + name + '-fresh', blixard_sim, args: args + ['--fresh', counts[3].to_string()],
       suite: 'sim', timeout: 300)
   endif
 endforeach
