@@ -25,8 +25,9 @@ class Lane:
 ALONE = Lane("alone", "tests that run alone", 1, 1)
 # Live tests that mostly wait.
 WAITING = Lane("waiting", "live tests", 2 * CORES + 1, 2)
-# Tests that do not depend on real time. They get the CPU time that the other lanes leave.
-IDLE = Lane("idle", "tests in virtual time", CORES, 20)
+# Tests that do not depend on real time. They get the CPU time that the other lanes leave. Most are short,
+# and one more job fills the gaps between them.
+IDLE = Lane("idle", "tests in virtual time", CORES + 1, 20)
 # The others. They run beside the live tests, and use the CPU time that these leave.
 OTHER = Lane("other", "other tests", CORES, 4)
 
