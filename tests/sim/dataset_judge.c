@@ -95,7 +95,7 @@ static bool cannot_be_told(const struct sim_dataset *set, const struct fake_dir 
 	bool has_no_choice = set->kind == BLX__DATA_DRBD ||
 			     (set->kind == BLX__DATA_SHARED && !dir->facts.is_empty);
 
-	return (dir->writes != 0 && dir->writes == set->untold_writes) ||
+	return (dir->writes != 0 && dir->writes == set->untold_writes) || dir == set->backed_up ||
 	       (set->is_first && has_no_choice) ||
 	       ((set->is_first || !set->is_filled) && set->is_blind);
 }
@@ -140,6 +140,7 @@ static void note_checked_start(struct sim_dataset *set, const struct sim_unit *u
 	}
 	cluster->scenario_counts[SIM_RESTORES_NAMED] += set->awaits_name;
 	set->is_first = set->is_blind = set->awaits_name = false;
+	set->backed_up = NULL;
 	set->may_need_operator = set->record.data_accepted[0] != '\0';
 }
 

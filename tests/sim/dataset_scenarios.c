@@ -4,6 +4,9 @@
 
 #include "scenarios.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 /* ---- a restored cluster --------------------------------------------------------- */
 
 /* Returns whether the record's stamp is one of the current data. */
@@ -16,6 +19,29 @@ static bool has_known_stamp(struct sim_dataset *set)
 	return dir != NULL && sim_dataset_is_complete(set, dir) && stamp->id != 0 &&
 	       !blx__data_stamp_is_blank(stamp) && dir->facts.file.id == stamp->id &&
 	       dir->facts.file.state == BLX__STAMP_CURRENT;
+}
+
+/* Returns the shared directory that has the record's stamp, or a later one. NULL: no host has it.
+ */
+static const struct fake_dir *find_backed_up(struct sim_dataset *set)
+{
+	const struct blx__data_stamp *stamp = &set->record.data_stamp;
+	bool is_blank = blx__data_stamp_is_blank(stamp);
+	uint64_t inode =
+		strtoull(stamp->identity + (is_blank ? strlen(BLX_DATA_STAMP_EMPTY) : 0), NULL, 16);
+
+	for (unsigned i = 0; stamp->id != 0 && i < set->all->cluster->count; i++) {
+		const struct fake_dir *dir = sim_dataset_find(set, i);
+		const struct blx__stamp_file *file = &dir->facts.file;
+
+		if (dir->facts.inode == inode &&
+			(file->state == BLX__STAMP_ABSENT
+					? is_blank
+					: file->id == stamp->id && file->serial >= stamp->serial)) {
+			return dir;
+		}
+	}
+	return NULL;
 }
 
 void sim_datasets_restored(struct sim_datasets *all)
@@ -33,6 +59,7 @@ void sim_datasets_restored(struct sim_datasets *all)
 				     !sim_dataset_is_declared(set);
 		set->is_first |= sim_dataset_is_declared(set) && stamp->id == 0;
 		set->may_need_operator |= !has_known_stamp(set);
+		set->backed_up = set->kind == BLX__DATA_SHARED ? find_backed_up(set) : NULL;
 		set->awaits_name = set->kind != BLX__DATA_SHARED && has_known_stamp(set);
 	}
 }

@@ -98,6 +98,9 @@ struct sim_dataset {
 	/* After a restore from a backup. */
 	bool awaits_name;   /* the operator is to call the writer's copy current */
 	bool is_undeclared; /* the backup has the service without its data */
+	/* Borrowed; the shared directory of the backup's stamp, until the next start. NULL: none.
+	 */
+	const struct fake_dir *backed_up;
 
 	/* Of dataset_faults.c. */
 	struct sim_cover cover;
