@@ -214,7 +214,8 @@ foreach name, kind : {
   args = kind[0] + ['-j', '2']
   before = kind[1] - 1
   counts = kind[2]
-  first = part == 1 ? (counts[0] + 4) / 5 : counts[plain ? 2 : 1]
+  later = counts[plain ? 2 : 1]
+  first = part == 1 ? (counts[0] + 4) / 5 : later
   test('sim-' + name, blixard_sim,
     args: args + ['--seeds', '@0@..@1@'.format(before + 1, before + first)],
     suite: plain ? ['sim', 'all'] : 'sim', timeout: plain ? 900 : 300)
