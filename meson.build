@@ -106,6 +106,7 @@ if with_cli
     subdir('daemons/guard')
     subdir('daemons/helper')
   endif
+  subdir('daemons/drbd')
   subdir('cli')
   subdir('data')
 endif

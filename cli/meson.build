@@ -12,7 +12,7 @@ cli_verbs = files('acl/acl.c', 'apply/apply.c', 'apply/content.c', 'bench/bench.
   'cluster/cluster.c', 'cluster/cluster_make.c',
   'cluster/status.c', 'config/settings.c', 'debug/debug.c', 'debug/timeline_show.c', 'debug/trace.c',
   'deploy/deploy.c', 'deploy/deploy_status.c',
-  'drbd/config.c', 'drbd/copies.c', 'drbd/drbd.c', 'drbd/host.c', 'drbd/monitor.c',
+  'drbd/drbd.c',
   'frame/colour.c', 'frame/command.c', 'frame/ctx.c',
   'frame/ctx_value.c', 'frame/fail.c', 'frame/former.c',
   'frame/help.c', 'frame/input.c', 'frame/kinds.c', 'frame/not_found.c', 'frame/out.c',
@@ -51,7 +51,7 @@ cli_guard = not dep_systemd.found() ? [] : custom_target('guard-link', output: '
 
 blixard_exe = executable('blixard', cli_core, cli_verbs, cli_shell, cli_opt_names, cli_table,
   files(dep_curses.found() ? 'status/screen.c' : 'status/screen_none.c'),
-  include_directories: inc_cli, link_depends: cli_guard,
+  include_directories: inc_cli, link_with: lib_drbd, link_depends: cli_guard,
   dependencies: [dep_blixard_ops, dep_curses, dep_edit, dep_jansson, dep_openssl, dep_threads],
   install: true, install_rpath: command_rpath)
 

@@ -31,7 +31,7 @@ import tempfile
 
 FILES_MAX = 3
 COMMAND_FILES_MAX = 2
-COPIED = ("cli", "docs/commands", "docs/schema", "docs/tools", "include", "lib", "tests/support",
+COPIED = ("cli", "daemons/drbd", "docs/commands", "docs/schema", "docs/tools", "include", "lib", "tests/support",
           "tests/unit")
 
 

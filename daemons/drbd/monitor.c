@@ -7,6 +7,7 @@
  */
 #include "drbd.h"
 
+#include <inttypes.h>
 #include <poll.h>
 
 #define POLL_MS        200
@@ -46,24 +47,24 @@ static bool request_write(struct monitor *monitor)
 {
 	struct drbd *drbd = monitor->drbd;
 	blx_write_opts opts = {
-		sizeof opts, .timeout_ms = drbd->ctx->timeout_ms, .ttl_ms = REQUEST_TTL_MS};
+		sizeof opts, .timeout_ms = drbd->timeout_ms, .ttl_ms = REQUEST_TTL_MS};
 	blx_error error = BLX_ERROR_INIT;
 	char request[REQUEST_SIZE];
 	char path[PATH_SIZE];
 
 	if (monitor->request_revision == blx_record_revision(drbd->record) &&
-		ctx_now_ms() < monitor->request_ms) {
+		drbd_now_ms() < monitor->request_ms) {
 		return true;
 	}
 	if (!request_format(drbd, request)) {
 		return false;
 	}
 	(void)snprintf(path, sizeof path, "/:drbd/%s/%s", drbd->service, drbd->node);
-	if (blx_put(drbd->ctx->client, path, request, strlen(request), &opts, NULL, &error) != 0) {
+	if (blx_put(drbd->client, path, request, strlen(request), &opts, NULL, &error) != 0) {
 		return drbd_fail(drbd, "%s", error.message);
 	}
 	monitor->request_revision = blx_record_revision(drbd->record);
-	monitor->request_ms = ctx_now_ms() + REQUEST_TTL_MS / 3;
+	monitor->request_ms = drbd_now_ms() + REQUEST_TTL_MS / 3;
 	(void)drbd_log(
 		drbd, "in sync; asked the peer to record the copy on %s as current", drbd->node);
 	return true;
@@ -84,7 +85,7 @@ static bool request_answer(struct drbd *drbd, const blx_list_entry *entry)
 
 static bool requests_answer(struct drbd *drbd)
 {
-	blx_list_opts opts = {sizeof opts, .timeout_ms = drbd->ctx->timeout_ms};
+	blx_list_opts opts = {sizeof opts, .timeout_ms = drbd->timeout_ms};
 	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
 	blx_error error = BLX_ERROR_INIT;
 	blx_list *requests = NULL;
@@ -92,7 +93,7 @@ static bool requests_answer(struct drbd *drbd)
 	bool ok = true;
 
 	(void)snprintf(path, sizeof path, "/:drbd/%s", drbd->service);
-	if (blx_list_children(drbd->ctx->client, path, &opts, &requests, &error) != 0) {
+	if (blx_list_children(drbd->client, path, &opts, &requests, &error) != 0) {
 		return drbd_fail(drbd, "%s", error.message);
 	}
 	for (size_t i = 0; ok && blx_list_at(requests, i, &entry) == 0; i++) {
@@ -162,7 +163,7 @@ static bool monitor_pass(struct monitor *monitor)
 	struct drbd *drbd = monitor->drbd;
 	const char *other;
 
-	if (drbd_awaits_fencing(&drbd->state) && ctx_now_ms() - monitor->seen_ms >= RETRY_MS) {
+	if (drbd_awaits_fencing(&drbd->state) && drbd_now_ms() - monitor->seen_ms >= RETRY_MS) {
 		return writes_resume(drbd);
 	}
 	if (!drbd_load(drbd, BLX_READ_LOCAL) || !drbd_read_state(drbd)) {
@@ -187,7 +188,7 @@ static bool resource_find(struct monitor *monitor)
 {
 	struct drbd *drbd = monitor->drbd;
 
-	monitor->find_ms = ctx_now_ms() + RETRY_MS;
+	monitor->find_ms = drbd_now_ms() + RETRY_MS;
 	if (!drbd_find(drbd)) {
 		return false;
 	}
@@ -220,30 +221,33 @@ static void monitor_poll(struct monitor *monitor)
 
 	if (!drbd_read_state(drbd) ||
 		((!monitor->was_up || !drbd_is_up(&drbd->state)) &&
-			ctx_now_ms() >= monitor->find_ms && !resource_find(monitor))) {
+			drbd_now_ms() >= monitor->find_ms && !resource_find(monitor))) {
 		drbd_report(drbd);
 	}
 	if (memcmp(&monitor->seen, &drbd->state, sizeof drbd->state) != 0) {
 		monitor->seen = drbd->state;
-		monitor->seen_ms = ctx_now_ms();
+		monitor->seen_ms = drbd_now_ms();
 		monitor->pass_ms = 0;
 		state_log(drbd);
 	}
-	if (drbd_is_up(&drbd->state) && ctx_now_ms() >= monitor->pass_ms) {
+	if (drbd_is_up(&drbd->state) && drbd_now_ms() >= monitor->pass_ms) {
 		if (!monitor_pass(monitor)) {
 			drbd_report(drbd);
 		}
 		monitor->pass_ms =
-			ctx_now_ms() + (drbd->tie >= DRBD_TIE_ALLOWED ? PASS_MS : RETRY_MS);
+			drbd_now_ms() + (drbd->tie >= DRBD_TIE_ALLOWED ? PASS_MS : RETRY_MS);
 	}
 }
 
-void drbd_monitor_run(struct drbd *drbd)
+/* A Secondary that says goodbye spares its peer the timeout, during which writes wait. */
+bool drbd_monitor_run(struct drbd *drbd, int stop_fd)
 {
 	struct monitor monitor = {.drbd = drbd};
+	struct pollfd stop = {.fd = stop_fd, .events = POLLIN};
 
-	while (stopper_signal() == 0) {
+	for (int wait_ms = 0; poll(&stop, 1, wait_ms) <= 0; wait_ms = POLL_MS) {
 		monitor_poll(&monitor);
-		(void)poll(&(struct pollfd){.fd = stopper_fd(), .events = POLLIN}, 1, POLL_MS);
 	}
+	return drbd_find(drbd) && (!drbd_is(drbd->state.role, "Secondary") ||
+					  DRBD_RUN(drbd, "drbdsetup", "down", drbd->resource));
 }

@@ -2,13 +2,17 @@
 /*
  * A resource of DRBD 8.4 with the data of a service. docs/design/drbd.md has the protocol.
  *
- * No function here quits the verb, because DRBD takes the exit codes 3 to 7 of its handler as
+ * No function here ends the process, because DRBD takes the exit codes 3 to 7 of its handler as
  * permission to write. A function that returns false has left the cause in drbd.why.
  */
-#ifndef BLX_CLI_DRBD_H
-#define BLX_CLI_DRBD_H
+#ifndef BLX_DRBD_H
+#define BLX_DRBD_H
 
-#include "cli.h"
+#include <blixard/blixard.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
 
 #define DRBD_WORD_SIZE 24
 #define DRBD_WHY_SIZE  512
@@ -27,9 +31,16 @@ struct drbd_state {
 enum drbd_tie { DRBD_TIE_NONE, DRBD_TIE_EXCLUDED, DRBD_TIE_ALLOWED, DRBD_TIE_OWNED };
 
 struct drbd {
-	struct ctx *ctx;
+	/* The caller sets the fields of this block, and zeroes the others. */
 	const char *resource;
 	const char *proc_file;
+	uint32_t timeout_ms; /* of each request to the member */
+	bool uses_syslog;
+	bool (*connect)(struct drbd *drbd); /* sets drbd.client, or calls drbd_fail() */
+	void (*print)(const struct drbd *drbd, const char *line);
+	void *data;
+
+	blx_client *client;         /* borrowed */
 	char minor[DRBD_WORD_SIZE]; /* empty: unknown, or the kernel does not have the resource */
 	struct drbd_state state;
 	char node[BLX_NAME_SIZE];    /* of this host; empty until the member has answered */
@@ -39,7 +50,6 @@ struct drbd {
 	char *output;       /* of the last program; owned */
 	char why[DRBD_WHY_SIZE];
 	char logged[DRBD_WHY_SIZE];
-	bool uses_syslog;
 };
 
 static inline bool drbd_is(const char *word, const char *other)
@@ -48,6 +58,10 @@ static inline bool drbd_is(const char *word, const char *other)
 }
 
 /* ---- host.c: the kernel, DRBD's programs and the log ---- */
+
+void drbd_finish(struct drbd *drbd);
+/* Returns the time of the monotonic clock. */
+int64_t drbd_now_ms(void);
 
 /* Sets drbd.why, and returns false. */
 __attribute__((format(printf, 2, 3))) bool drbd_fail(struct drbd *drbd, const char *format, ...);
@@ -111,9 +125,17 @@ bool drbd_fence(struct drbd *drbd);
 bool drbd_confirm(struct drbd *drbd, const char *node);
 bool drbd_keep_only(struct drbd *drbd, const char *node);
 
+/* ---- role.c ---- */
+
+/* These two retry for patience_ms. A promotion also waits for a resync of its copy. */
+bool drbd_role_promote(struct drbd *drbd, uint32_t patience_ms);
+bool drbd_role_demote(struct drbd *drbd, uint32_t patience_ms);
+/* DRBD's handler "fence-peer". Retries while writes are suspended. True: writes may go on. */
+bool drbd_handler_run(struct drbd *drbd, const char *minor);
+
 /* ---- monitor.c ---- */
 
-/* Runs until the stopper of run.h has a signal. */
-void drbd_monitor_run(struct drbd *drbd);
+/* Runs until stop_fd is readable. Then takes the resource down, if it is Secondary. */
+bool drbd_monitor_run(struct drbd *drbd, int stop_fd);
 
 #endif

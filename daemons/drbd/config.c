@@ -87,7 +87,7 @@ bool drbd_parse_minor(struct drbd *drbd)
 
 static bool rules_check(struct drbd *drbd)
 {
-	for (const struct rule *rule = rules; rule < rules + COUNT(rules); rule++) {
+	for (const struct rule *rule = rules; rule < rules + sizeof rules / sizeof *rules; rule++) {
 		char value[VALUE_SIZE] = "dont-care"; /* the only unsafe default */
 		bool is_set = option_find(drbd, rule->option, value) > 0;
 

@@ -2,10 +2,28 @@
 /* The state of the resource in the kernel, DRBD's programs, and the log. */
 #include "drbd.h"
 
+#include "core/base/clock.h"
+
+#include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <spawn.h>
+#include <stdarg.h>
+#include <stdlib.h>
 #include <sys/wait.h>
 #include <syslog.h>
+#include <unistd.h>
+
+void drbd_finish(struct drbd *drbd)
+{
+	blx_record_free(drbd->record);
+	free(drbd->output);
+}
+
+int64_t drbd_now_ms(void)
+{
+	return blx__read_clock_ms(CLOCK_MONOTONIC);
+}
 
 bool drbd_fail(struct drbd *drbd, const char *format, ...)
 {
@@ -34,7 +52,7 @@ bool drbd_log(struct drbd *drbd, const char *format, ...)
 	if (drbd->uses_syslog) {
 		syslog(LOG_WARNING, "DRBD %s: %s", drbd->resource, line);
 	}
-	hint(drbd->ctx, "DRBD %s: %s", drbd->resource, line);
+	drbd->print(drbd, line);
 	return true;
 }
 
@@ -51,7 +69,8 @@ void drbd_report(struct drbd *drbd)
 
 /* ---- programs ------------------------------------------------------------------- */
 
-/* Returns 0 or an errno. The stopper has blocked signals, which the program must not inherit. */
+/* Returns 0 or an errno. The caller may have blocked signals, which the program must not inherit.
+ */
 static int program_spawn(const char *const *argv, int output_fd, pid_t *ret_pid)
 {
 	posix_spawn_file_actions_t actions;

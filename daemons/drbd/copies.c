@@ -2,6 +2,8 @@
 /* What the record of the resource's service says of the two copies, and the changes to it. */
 #include "drbd.h"
 
+#include <jansson.h>
+
 #define PAGE_ENTRIES   500
 #define FENCE_ATTEMPTS 16 /* one for each listed node, and some for concurrent writes */
 
@@ -9,22 +11,18 @@
 
 static bool member_connect(struct drbd *drbd)
 {
-	struct ctx *ctx = drbd->ctx;
 	blx_error error = BLX_ERROR_INIT;
 	char *text = NULL;
 	const char *name;
 	json_t *status;
 
-	if (ctx->client == NULL) {
-		ctx_connect_briefly(ctx, ctx->timeout_ms);
-	}
-	if (ctx->client == NULL) {
-		return drbd_fail(drbd, "no member answers at %s", ctx->socket);
+	if (drbd->client == NULL && !drbd->connect(drbd)) {
+		return false;
 	}
 	if (drbd->node[0] != '\0') {
 		return true;
 	}
-	if (blx_status(ctx->client, ctx->timeout_ms, &text, &error) != 0) {
+	if (blx_status(drbd->client, drbd->timeout_ms, &text, &error) != 0) {
 		return drbd_fail(drbd, "%s", error.message);
 	}
 	status = json_loads(text, 0, NULL);
@@ -73,11 +71,15 @@ static bool record_excludes(const blx_record *record, const char *node)
 	json_t *constraints = field_parse(record, "constraints");
 	bool excludes = false;
 
-	FOREACH_ITEM (constraint, constraints) {
+	for (size_t i = 0; i < json_array_size(constraints); i++) {
+		const json_t *constraint = json_array_get(constraints, i);
+		const json_t *values = json_object_get(constraint, "values");
 		const char *kind = json_string_value(json_object_get(constraint, "kind"));
 		bool allows = kind == NULL || !drbd_is(kind, "node");
 
-		FOREACH_ITEM (value, json_object_get(constraint, "values")) {
+		for (size_t k = 0; k < json_array_size(values); k++) {
+			const json_t *value = json_array_get(values, k);
+
 			allows = allows ||
 				 (json_is_string(value) && drbd_is(json_string_value(value), node));
 		}
@@ -115,7 +117,7 @@ static void entry_consider(struct drbd *drbd, const blx_list_entry *entry)
 
 static bool service_find(struct drbd *drbd, int consistency)
 {
-	blx_list_opts opts = {sizeof opts, .timeout_ms = drbd->ctx->timeout_ms,
+	blx_list_opts opts = {sizeof opts, .timeout_ms = drbd->timeout_ms,
 		.consistency = consistency, .limit = PAGE_ENTRIES};
 	blx_error error = BLX_ERROR_INIT;
 	char last[BLX_PATH_LEN_MAX] = "";
@@ -125,7 +127,7 @@ static bool service_find(struct drbd *drbd, int consistency)
 		blx_list_entry entry = BLX_LIST_ENTRY_INIT;
 		blx_list *page = NULL;
 
-		if (blx_list_children(drbd->ctx->client, "/:services", &opts, &page, &error) != 0) {
+		if (blx_list_children(drbd->client, "/:services", &opts, &page, &error) != 0) {
 			return drbd_fail(drbd, "%s", error.message);
 		}
 		for (size_t i = 0; blx_list_at(page, i, &entry) == 0; i++) {
@@ -143,7 +145,7 @@ static bool service_find(struct drbd *drbd, int consistency)
 bool drbd_load(struct drbd *drbd, int consistency)
 {
 	blx_read_opts opts = {
-		sizeof opts, .timeout_ms = drbd->ctx->timeout_ms, .consistency = consistency};
+		sizeof opts, .timeout_ms = drbd->timeout_ms, .consistency = consistency};
 	blx_error error = BLX_ERROR_INIT;
 	int rv;
 
@@ -154,7 +156,7 @@ bool drbd_load(struct drbd *drbd, int consistency)
 		return false;
 	}
 	rv = blx_record_get(
-		drbd->ctx->client, BLX_RECORD_SERVICE, drbd->service, &opts, &drbd->record, &error);
+		drbd->client, BLX_RECORD_SERVICE, drbd->service, &opts, &drbd->record, &error);
 	if (rv != 0 && rv != BLX_ENOENT) {
 		return drbd_fail(drbd, "%s", error.message);
 	}
@@ -255,8 +257,8 @@ bool drbd_check_disk(struct drbd *drbd)
 static int state_set(struct drbd *drbd, const char *node, int state, const char *if_owner)
 {
 	blx_error error = BLX_ERROR_INIT;
-	int rv = blx_service_set_data_state(drbd->ctx->client, drbd->service, node, state, if_owner,
-		0, blx_record_revision(drbd->record), drbd->ctx->timeout_ms, &error);
+	int rv = blx_service_set_data_state(drbd->client, drbd->service, node, state, if_owner, 0,
+		blx_record_revision(drbd->record), drbd->timeout_ms, &error);
 
 	if (rv != 0) {
 		(void)drbd_fail(drbd, "%s", error.message);
@@ -307,15 +309,15 @@ bool drbd_confirm(struct drbd *drbd, const char *node)
  * a disk does run it, on the disk of its peer. */
 bool drbd_keep_only(struct drbd *drbd, const char *node)
 {
-	blx_write_opts opts = {sizeof opts, .timeout_ms = drbd->ctx->timeout_ms};
+	blx_write_opts opts = {sizeof opts, .timeout_ms = drbd->timeout_ms};
 	blx_error error = BLX_ERROR_INIT;
 	char kept[BLX_NAME_SIZE]; /* node may be borrowed from the record */
 
 	(void)snprintf(kept, sizeof kept, "%s", node);
 	if (blx_record_set_items(drbd->record, "data_nodes", (const char *[]){kept}, 1, &error) !=
 			0 ||
-		blx_record_cas(
-			drbd->ctx->client, drbd->service, NULL, drbd->record, &opts, &error) != 0) {
+		blx_record_cas(drbd->client, drbd->service, NULL, drbd->record, &opts, &error) !=
+			0) {
 		return drbd_fail(drbd, "%s", error.message);
 	}
 	(void)drbd_log(drbd, "recorded that only %s has a current copy of %s", kept, drbd->service);
