@@ -26,7 +26,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__stay_awaits_host', 'blx__plan_stay', 'blx__stay_is_settled', 'blx__agent_wish_of', 'blx__stay_waiver_of',
   'blx__colocation_begin',
   'blx__fencing_bars_lease', 'blx__fencing_end',
-  'blx__plan_run',
+  'blx__run_observe',
   'blx__service_is_ready', 'blx__stay_keeps_unit',
   'blx__secret_put_check',
   'blx__comeback_note', 'blx__comeback_plan',

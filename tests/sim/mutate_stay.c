@@ -67,23 +67,24 @@ void __wrap_blx__agent_wish_of(const struct blx__service *service, struct blx__h
 	}
 }
 
-int __real_blx__stay_waiver_of(const struct blx__agent_view *view);
-int __wrap_blx__stay_waiver_of(const struct blx__agent_view *view);
+int __real_blx__stay_waiver_of(const struct blx__poll *poll);
+int __wrap_blx__stay_waiver_of(const struct blx__poll *poll);
 
-int __wrap_blx__stay_waiver_of(const struct blx__agent_view *view)
+int __wrap_blx__stay_waiver_of(const struct blx__poll *poll)
 {
-	const struct blx__agent_wish *wish = view->wish;
+	const struct blx__agent_wish *wish = poll->wish;
 
-	return sim_mutations.which == SIM_MUTATE_EARLY_RETURN && view->confirmed && wish->owned &&
+	return sim_mutations.which == SIM_MUTATE_EARLY_RETURN &&
+			       blx__host_lease_has_come(poll->view->lease) && wish->owned &&
 			       !wish->stays && blx__waiver_is_granted(wish->waiver)
 		       ? BLX_WAIVER_NONE
-		       : __real_blx__stay_waiver_of(view);
+		       : __real_blx__stay_waiver_of(poll);
 }
 
-bool __real_blx__stay_keeps_unit(const struct blx__agent_view *view);
-bool __wrap_blx__stay_keeps_unit(const struct blx__agent_view *view);
+bool __real_blx__stay_keeps_unit(const struct blx__poll *poll);
+bool __wrap_blx__stay_keeps_unit(const struct blx__poll *poll);
 
-bool __wrap_blx__stay_keeps_unit(const struct blx__agent_view *view)
+bool __wrap_blx__stay_keeps_unit(const struct blx__poll *poll)
 {
-	return sim_mutations.which != SIM_MUTATE_NO_STAY && __real_blx__stay_keeps_unit(view);
+	return sim_mutations.which != SIM_MUTATE_NO_STAY && __real_blx__stay_keeps_unit(poll);
 }

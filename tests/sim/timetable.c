@@ -2,7 +2,7 @@
 #include "timetable.h"
 
 #include "meddler.h"
-#include "workload/host/decide/run.h"
+#include "workload/host/decide/lifecycle_poll.h"
 #include "mutate.h"
 #include "operators.h"
 #include "store/kv/path.h"
@@ -245,18 +245,16 @@ bool sim_timetable_done(const struct sim_timetable *timetable, const struct sim_
 
 /* ---- the planted fault ---------------------------------------------------------- */
 
-bool __real_blx__plan_run(const struct blx__agent_view *view, bool is_reporting,
-	struct blx__run_memory *memory, struct blx__agent_step *ret_step);
-bool __wrap_blx__plan_run(const struct blx__agent_view *view, bool is_reporting,
-	struct blx__run_memory *memory, struct blx__agent_step *ret_step);
+uint32_t __real_blx__run_observe(const struct blx__poll *poll, struct blx__run_memory *memory);
+uint32_t __wrap_blx__run_observe(const struct blx__poll *poll, struct blx__run_memory *memory);
 
-bool __wrap_blx__plan_run(const struct blx__agent_view *view, bool is_reporting,
-	struct blx__run_memory *memory, struct blx__agent_step *ret_step)
+uint32_t __wrap_blx__run_observe(const struct blx__poll *poll, struct blx__run_memory *memory)
 {
 	if (sim_mutations.which == SIM_MUTATE_ANY_CLAIM &&
-		view->wish->job_state == BLX__JOB_CLAIMED && view->set_up == 0 &&
-		view->calling == 0 && memory->outcome == 0) {
+		poll->wish->job_state == BLX__JOB_CLAIMED && poll->state->set_up == 0 &&
+		!blx__poll_is_calling(poll) && memory->outcome == 0) {
+		memory->epoch = poll->wish->epoch;
 		memory->claims = 1;
 	}
-	return __real_blx__plan_run(view, is_reporting, memory, ret_step);
+	return __real_blx__run_observe(poll, memory);
 }

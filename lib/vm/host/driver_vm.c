@@ -33,7 +33,7 @@ static void perform(
 
 static void start(struct blx__agent_call *call, const struct blx__tree *tree)
 {
-	bool is_up = blx__agent_is_up(&call->entry->status);
+	bool is_up = blx__unit_is_up(&call->entry->status);
 
 	PRE(!call->entry->wish.sending); /* a wake would outdate the copy */
 
@@ -93,18 +93,15 @@ static void observe(struct blx__agent_entry *entry, struct blx__agent_view *view
 	blx__vm_fault_recheck(entry);
 	/* A copy runs on without a lease. But only a lease shows that its addresses are still its
 	 * own. */
-	view->may_try = view->may_try && (view->licensed || !entry->wish.shared);
+	view->bars_start = entry->wish.shared && view->lease != BLX__HOST_LEASE_VALID;
 	if (entry->question != NULL && is_outdated(entry->question)) {
 		(void)blx__vm_job_drop(&entry->question);
 	}
 	if (entry->move != NULL && !is_needed(entry->move)) {
 		(void)blx__vm_job_drop(&entry->move);
 	}
-	if (entry->move != NULL && entry->move->state == BLX__VM_JOB_UNIT && view->calling == 0) {
-		view->calling = BLX_UNIT_START;
-	}
+	view->driver_starts = entry->move != NULL && entry->move->state == BLX__VM_JOB_UNIT;
 	blx__vm_watch_observe(entry, view);
-	view->crash = NULL; /* systemd's business, until the unit reaches its start limit */
 }
 
 static int can_run(
@@ -150,7 +147,7 @@ static bool is_prepared(const struct blx__agent_entry *entry)
 /* The units of its taps stay up after the VM's own unit has failed or was refused. */
 static bool is_tidy(const struct blx__agent_entry *entry)
 {
-	return entry->is_tidy;
+	return entry->state.is_tidy;
 }
 
 static void resume(struct blx__agent_entry *entry)

@@ -40,7 +40,7 @@ void blx__vm_fault_recheck(struct blx__agent_entry *entry)
 		   job->ended_ns > entry->vm_fault_ns) {
 		blx__vm_job_note_fault(job, job->error.code);
 		if (entry->vm_fault == BLX__UNIT_FAULT_NONE) {
-			entry->retry_ns = 0; /* the owner need not wait out its backoff */
+			blx__agent_notify(entry, BLX__ON_CAUSE_GONE);
 		}
 	}
 }

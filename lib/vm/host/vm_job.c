@@ -379,7 +379,7 @@ static void call_unit(struct blx__vm_job *job, int verb)
 	/* systemd may perform a start at any time from here on. Also one that fails brings up the
 	 * taps. */
 	if (job->unit.setup != NULL) {
-		entry->is_tidy = false;
+		blx__agent_notify(entry, BLX__ON_DRIVER_STARTS);
 	}
 	units->ops->call(units, &job->unit);
 }
@@ -412,7 +412,7 @@ static void begin_settling(struct blx__vm_job *job)
 	struct blx__agent_entry *entry = job->entry;
 
 	job->settled_ns = entry->agent->ops->mono_ns(entry->agent->data) + SETTLE_NS;
-	entry->crashed = false; /* a restart has ended the former process */
+	blx__agent_notify(entry, BLX__ON_DRIVER_SETTLES);
 }
 
 static void perform(struct blx__vm_job *job)
@@ -496,8 +496,8 @@ static bool has_exited(const struct blx__vm_job *job)
 {
 	const struct blx__agent_entry *entry = job->entry;
 
-	return entry->crashed || (is_settled(job) && blx__agent_is_answered(entry) &&
-					 !blx__agent_is_up(&entry->status));
+	return entry->state.crashed || (is_settled(job) && blx__agent_is_answered(entry) &&
+					       !blx__unit_is_up(&entry->status));
 }
 
 /* The job may have missed a crash at the very start. The process that is up is then a younger one,
@@ -507,13 +507,13 @@ static bool has_lasted(const struct blx__vm_job *job)
 	const struct blx__agent_entry *entry = job->entry;
 
 	return is_settled(job) &&
-	       entry->agent->ops->mono_ns(entry->agent->data) - entry->up_ns >= SETTLE_NS;
+	       entry->agent->ops->mono_ns(entry->agent->data) - entry->state.up_ns >= SETTLE_NS;
 }
 
 static void fail_exited(struct blx__vm_job *job)
 {
 	const struct blx__agent_entry *entry = job->entry;
-	const char *cause = entry->crashed ? entry->crash : entry->status.cause;
+	const char *cause = entry->state.crashed ? entry->state.crash : entry->status.cause;
 	char why[BLX__DETAIL_MAX];
 
 	(void)snprintf(why, sizeof why,

@@ -40,7 +40,7 @@ struct move {
  * earlier migration has left paused must be woken first, or it would count as sent. */
 static bool is_awake(const struct blx__agent_entry *entry)
 {
-	return entry->set_up == entry->wish.epoch && !entry->start.busy && !entry->stop.busy;
+	return entry->state.set_up == entry->wish.epoch && !entry->start.busy && !entry->stop.busy;
 }
 
 /* Begins the job unless this migration has begun it before. NULL: try again in the next look. */

@@ -69,7 +69,7 @@ static void advance(struct blx__agent_entry *entry, const struct blx__tree *tree
 		if (survey->job->error.code == 0 && take(survey->job, vm)) {
 			write_vm(agent, item, vm);
 		}
-		survey->again_ns = now + AGAIN_NS + (now - entry->up_ns) / 4;
+		survey->again_ns = now + AGAIN_NS + (now - entry->state.up_ns) / 4;
 		(void)blx__vm_job_drop(&survey->job);
 		return;
 	}
@@ -87,7 +87,7 @@ static void advance(struct blx__agent_entry *entry, const struct blx__tree *tree
 static bool may_survey(const struct blx__agent_entry *entry)
 {
 	return entry->wish.owned && !entry->wish.is_copy && blx__agent_covers(entry) &&
-	       entry->known && blx__agent_is_up(&entry->status);
+	       entry->known && blx__unit_is_up(&entry->status);
 }
 
 void blx__vm_survey(struct blx__agent_entry *entry, const struct blx__tree *tree)

@@ -80,9 +80,9 @@ static bool is_to_be_watched(const struct blx__agent_entry *entry)
 	const struct blx__agent_wish *wish = &entry->wish;
 
 	return blx__agent_wish_is_to_run(wish) && !wish->migrating &&
-	       entry->set_up == wish->epoch && !entry->start.busy && !entry->stop.busy &&
+	       entry->state.set_up == wish->epoch && !entry->start.busy && !entry->stop.busy &&
 	       !entry->agent->ending && blx__agent_is_answered(entry) &&
-	       blx__agent_is_up(&entry->status);
+	       blx__unit_is_up(&entry->status);
 }
 
 void blx__vm_watch_observe(struct blx__agent_entry *entry, struct blx__agent_view *view)

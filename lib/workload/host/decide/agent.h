@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Decides what a host does about one service, from what the cluster wants and what the unit
- * does. Each call returns at most one step. A state is reported only if it differs from the
- * last report. Pure.
+ * The inputs and the effects of a service's state machine (lifecycle.h): what the record asks of
+ * this host, what the host sees, and the call or the report that follows. Pure.
  */
 #ifndef BLX_PLAN_AGENT_H
 #define BLX_PLAN_AGENT_H
@@ -11,6 +10,7 @@
 #include "core/base/time.h"
 #include "store/record/table/structs.h"
 #include "store/record/service/host_id.h"
+#include "workload/host/decide/lifecycle_table.h"
 
 #include <blixard/unit.h>
 #include <stdbool.h>
@@ -96,64 +96,136 @@ bool blx__agent_wish_is_to_run(const struct blx__agent_wish *wish);
 /* True if the unit has crashed, and systemd waits for RestartSec= to start it again. */
 bool blx__unit_awaits_restart(const blx_unit_status *status);
 
-/* The state of the host and of the unit. */
-struct blx__agent_view {
-	const struct blx__agent_wish *wish;
-	const blx_unit_status *status; /* NULL: not known yet */
-	bool inherited;                /* a removed service may have left the unit here */
-	bool licensed;                 /* the host lease is valid */
-	bool lacks_lease;              /* it is not, by a fault of this host */
-	bool is_evicted;               /* an operator has declared this host dead */
-	/* The host lease was confirmed in this run. The record is therefore current, and whatever
-	 * starts units here knows which ones may run. */
-	bool confirmed;
-	/* No host lease was valid for a whole lease time, so that of a previous run has expired,
-	 * too. */
-	bool alone;
-	bool is_unbound;  /* the unit runs on without a lease, by a start of this or an earlier run
-			   */
-	bool is_held;     /* the last hold has the unit, and has taken effect */
-	bool stands_down; /* the cluster is not the primary: stop the unit, and report nothing */
-	bool shuts_down;  /* the host does, so systemd stops the unit and refuses starts */
-	bool may_shut_down; /* the status is newer than shuts_down */
-	bool settled;       /* the unit's state has been stable for a moment */
-	bool gate_is_due;   /* the gate is loaded and closed, and may still answer a start */
-	bool ran;    /* the unit was started here or seen running, and its end was not reported */
-	bool lapsed; /* the unit was stopped because the host lease had expired */
-	bool ended_early;      /* it went down before the first lease of this run */
-	bool proven;           /* the unit has run long enough to report it as running */
-	bool calm;             /* the unit has run long enough to forget failures */
-	bool may_try;          /* the wait after the last failure is over */
-	bool may_stop;         /* likewise, before another stop */
-	int calling;           /* enum blx_unit_verb in progress; 0: none */
-	int64_t set_up;        /* the epoch for which this run has set up the unit; 0: none */
-	int64_t restarted;     /* the latest restart request that this run has carried out */
-	uint64_t copy_digest;  /* that the host has noted for the unit's start; 0: unknown */
-	bool may_lack_address; /* the gate was closed since the last start, or that has failed */
-	/* The cause of a crash since the last report, after which systemd restarts the unit by
-	 * itself (Restart=). NULL: none. */
-	const char *crash;
-	bool said_restarts;      /* the last report of this run was one of such a crash */
-	const blx_error *failed; /* result of the last failed start, not reported yet; NULL: none */
-	bool lacks_data;     /* that start was refused for the data, so the unit has not failed */
-	bool doubts_failure; /* a shutdown that is not known yet may have caused it */
-	bool stop_failed;    /* the last stop did not stop the unit */
-	bool untidy;         /* units that it needs may run, although it does not */
-	bool owes_stop;      /* its driver has work after an end that was not its own stop */
-	bool awaits_leader;  /* a restart needs a stop timeout that the leader must agree to */
-	bool silent;         /* nothing was heard of the unit for some seconds */
-	int readiness;       /* enum blx_readiness, by its check or its driver */
-	const char *unready; /* why it is NotReady; NULL or empty: not known in this run */
-	const char *unfit;   /* what the host lacks to start the unit; NULL: nothing is known */
-	const char *paused;  /* the detail for a guest that is paused; NULL: it is not */
-	bool is_dead;        /* by its check (decide/readiness.h) */
-	bool is_death_reported;
-	struct blx__reach reach;
-	bool may_renew_cause; /* the record has had its cause for long enough */
+static inline bool blx__unit_is_up(const blx_unit_status *status)
+{
+	return status->active == BLX_UNIT_ACTIVE || status->active == BLX_UNIT_RELOADING;
+}
+
+/* NULL is allowed. A start of such a unit may be queued. */
+static inline bool blx__unit_is_inactive(const blx_unit_status *status)
+{
+	return status != NULL &&
+	       (status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED);
+}
+
+static inline bool blx__unit_is_down(const blx_unit_status *status)
+{
+	return blx__unit_is_inactive(status) && !status->job;
+}
+
+static inline const char *blx__unit_cause_of(const blx_unit_status *status)
+{
+	return status->cause[0] != '\0' ? status->cause : status->result;
+}
+
+/* Returns whether the unit has stopped as intended. status may be NULL. */
+static inline bool blx__agent_has_stopped(
+	const struct blx__agent_wish *wish, const blx_unit_status *status)
+{
+	return !blx__agent_wish_is_to_run(wish) && blx__unit_is_inactive(status);
+}
+
+/* Returns how long the host waits for its stop of the unit, before it kills the unit. */
+static inline int64_t blx__agent_stop_limit_ms(const struct blx__agent_wish *wish)
+{
+	return 2 * wish->stop_ms + 5000;
+}
+
+/* Returns the cause_sum of a wish whose record has that detail. */
+uint32_t blx__agent_cause_sum(const char *detail);
+
+/* The host lease, as far as it counts for one service. */
+enum blx__host_lease {
+	BLX__HOST_LEASE_AWAITED, /* this process has had none, so its records may be old */
+	BLX__HOST_LEASE_ABSENT,  /* likewise for a whole lease time, so any earlier one is over */
+	BLX__HOST_LEASE_VALID,   /* and the guard and the gate know the units that may run */
+	BLX__HOST_LEASE_EXPIRED, /* it has come, but is over or does not count for the service */
+	BLX__HOST_LEASE_STANDBY, /* the cluster is not the primary */
 };
 
+static inline bool blx__host_lease_has_come(enum blx__host_lease lease)
+{
+	return lease == BLX__HOST_LEASE_VALID || lease == BLX__HOST_LEASE_EXPIRED;
+}
+
+enum blx__gate_view {
+	BLX__GATE_IS_UNSURE, /* it is not loaded, or a hold may have the unit */
+	BLX__GATE_IS_CLOSED,
+	BLX__GATE_IS_OPEN, /* the last hold has the unit, and has taken effect */
+};
+
+/* What a stop would still do for a unit that is down. */
+enum blx__residue {
+	BLX__RESIDUE_NONE,
+	BLX__RESIDUE_UNITS, /* end the units that it needs */
+	BLX__RESIDUE_DATA,  /* write the last stamp of its data */
+};
+
+/* By the service's check (readiness.h). */
+enum blx__check_verdict {
+	BLX__CHECK_GOES_ON,  /* also without a check */
+	BLX__CHECK_PENDING,  /* Running would say that it is ready, and its ports are not inspected
+			      */
+	BLX__CHECK_GAVE_UP,  /* the unit needs a restart */
+	BLX__CHECK_REPORTED, /* likewise, and the record has counted that failure */
+};
+
+static inline bool blx__check_has_given_up(enum blx__check_verdict verdict)
+{
+	return verdict == BLX__CHECK_GAVE_UP || verdict == BLX__CHECK_REPORTED;
+}
+
+/* What the host sees at a poll. All pointers are borrowed. */
+struct blx__agent_view {
+	const struct blx__agent_wish *wish;
+
+	/* The host. */
+	enum blx__host_lease lease;
+	bool lacks_lease;    /* by a fault of this host */
+	bool is_evicted;     /* an operator has declared this host dead */
+	bool shuts_down;     /* so systemd stops the unit and refuses starts */
+	bool may_shut_down;  /* the status is newer than shuts_down */
+	bool rests;          /* the workload is to run, but must stop to save its state (rest.h) */
+	bool defers_restart; /* a restart needs a stop timeout that the leader must agree to */
+	bool is_reporting;   /* a report is in flight */
+	struct {
+		uint64_t lease_until_ns;
+		uint64_t guard_until_ns; /* from guard_time.h */
+		uint64_t suspended_ns;
+	} times; /* only for a job */
+
+	/* The unit. */
+	const blx_unit_status *status; /* NULL: not known yet */
+	const blx_error *refusal;      /* why this host does not touch it; NULL: it does */
+	enum blx__gate_view gate;
+	bool silent;          /* nothing was heard of it for some seconds */
+	bool inherited;       /* a removed service may have left it here */
+	bool has_former_unit; /* the record names another one */
+	bool is_unbound;      /* it runs on without a lease, by a start of any process */
+	uint64_t copy_digest; /* that the host has noted for its start; 0: unknown */
+	const char *unfit;    /* what the host lacks to start it; NULL: nothing is known */
+
+	/* Its driver. */
+	enum blx__residue residue;
+	bool bars_start;
+	bool driver_starts; /* the unit, to receive a guest */
+	bool has_data;      /* so a start may end with BLX__DATA_REFUSED */
+
+	/* Its readiness. */
+	enum blx__check_verdict health;
+	int readiness;       /* enum blx_readiness, by its check or its driver */
+	const char *unready; /* why it is NotReady; NULL or empty: not known in this run */
+	const char *paused;  /* the detail for a guest that is paused; NULL: it is not */
+	struct blx__reach reach;
+};
+
+/* The effects of an event. */
 struct blx__agent_step {
-	int verb;           /* enum blx_unit_verb to call; 0: none */
+	const struct blx__transition *row; /* of a poll */
+	enum blx__action action;           /* the row's, if its conditions hold */
+	int waiver;                        /* of a poll: the enum blx_waiver for the record */
+	bool logs_error;                   /* of the call that has ended */
+	int verb;                          /* enum blx_unit_verb to call; 0: none */
 	int seen;           /* enum blx_service_state to report; BLX_SERVICE_UNKNOWN: none */
 	bool is_note;       /* report the reason and detail, and nothing else */
 	bool is_calm;       /* report that half of the failures are forgotten, and nothing else */
@@ -170,7 +242,11 @@ struct blx__agent_step {
 	char detail[BLX__DETAIL_MAX];
 };
 
-void blx__plan_agent(const struct blx__agent_view *view, struct blx__agent_step *ret_step);
+static inline bool blx__agent_step_reports(const struct blx__agent_step *step)
+{
+	return step->seen != BLX_SERVICE_UNKNOWN || step->is_note || step->is_calm ||
+	       step->has_left || step->is_readiness;
+}
 
 /* Writes the report into the service's record. */
 void blx__agent_report(

@@ -6,8 +6,12 @@
 #ifndef BLX_PLAN_DATA_STEPS_H
 #define BLX_PLAN_DATA_STEPS_H
 
+#include "core/base/error.h"
 #include "store/record/service/data_dir.h"
 #include "store/record/service/host_id.h"
+
+/* The code with which a start ends that the host refuses for its data. */
+#define BLX__DATA_REFUSED BLX_ENOPLACE
 
 /* The parts of a service's record that these decisions depend on. */
 struct blx__data_wish {

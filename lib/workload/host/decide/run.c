@@ -3,6 +3,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/time.h"
+#include "workload/host/decide/lifecycle_poll.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,17 +15,6 @@
 #define SHUT_DOWN     "its host has shut down"
 
 /* ---- the state of the unit ------------------------------------------------------ */
-
-static bool is_known(const blx_unit_status *status)
-{
-	return status != NULL && status->active != BLX_UNIT_LOST;
-}
-
-static bool is_down(const blx_unit_status *status)
-{
-	return !status->job &&
-	       (status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED);
-}
 
 /* True if the process has ended by itself, and the unit remains (RemainAfterExit=). */
 static bool has_exited(const blx_unit_status *status)
@@ -84,19 +74,19 @@ static bool is_inconclusive(const blx_error *error)
  * unit of a command remains after its exit, so one that is gone was stopped. An installed unit has
  * succeeded if nothing is known to have stopped or killed it, by news that is not older than its
  * end. */
-static void judge_down(const struct blx__agent_view *view, struct blx__run_memory *memory)
+static void judge_down(const struct blx__poll *poll, struct blx__run_memory *memory)
 {
-	const blx_unit_status *status = view->status;
-	bool has_run = memory->has_seen_process || view->set_up == view->wish->epoch;
-	bool is_canceled = view->failed != NULL && view->failed->code == BLX_ECANCELED;
+	const blx_unit_status *status = poll->status;
+	bool has_run = memory->has_seen_process || blx__poll_is_set_up(poll);
+	bool is_canceled = poll->failed != NULL && poll->failed->code == BLX_ECANCELED;
 	/* The unit may also be failed from an earlier run. */
 	bool has_failed = status->active == BLX_UNIT_HAS_FAILED &&
-			  (has_run || view->wish->seen == BLX_SERVICE_RUNNING ||
-				  (view->failed != NULL && view->failed->code == BLX_EFAILED));
+			  (has_run || poll->wish->seen == BLX_SERVICE_RUNNING ||
+				  (poll->failed != NULL && poll->failed->code == BLX_EFAILED));
 
-	if (memory->has_lapsed || view->shuts_down) {
+	if (memory->has_lapsed || poll->view->shuts_down) {
 		conclude(memory, BLX__JOB_LOST,
-			view->shuts_down
+			poll->view->shuts_down
 				? SHUT_DOWN
 				: "it was stopped because the lease of its host had expired");
 	} else if (has_failed) {
@@ -104,21 +94,22 @@ static void judge_down(const struct blx__agent_view *view, struct blx__run_memor
 		memory->may_be_of_shutdown = true;
 		conclude(memory, BLX__JOB_FAILED,
 			status->cause[0] != '\0' ? status->cause : "it failed");
-	} else if (!view->settled || view->doubts_failure || view->may_shut_down) {
+	} else if (!blx__poll_holds(poll, BLX__IF_SETTLED) ||
+		   !blx__poll_holds(poll, BLX__IF_CERTAIN) || poll->view->may_shut_down) {
 		return;
-	} else if (!is_inconclusive(view->failed) && !is_canceled) {
-		conclude(memory, BLX__JOB_FAILED, view->failed->message);
+	} else if (!is_inconclusive(poll->failed) && !is_canceled) {
+		conclude(memory, BLX__JOB_FAILED, poll->failed->message);
 	} else if (memory->is_stop_sent) {
 		conclude(memory, BLX__JOB_LOST,
 			"its member has stopped it, because the host could not hold its lease");
-	} else if (is_canceled || (has_run && view->wish->transient)) {
+	} else if (is_canceled || (has_run && poll->wish->transient)) {
 		conclude(memory, BLX__JOB_LOST, "it was stopped, but not by the cluster");
 	} else if (has_run && memory->may_be_stopped) {
 		conclude(memory, BLX__JOB_LOST,
 			"the guard may have stopped it: its host was suspended, or the guard had "
 			"not "
 			"got the lease");
-	} else if (has_run && (memory->is_vouched || view->wish->is_workload)) {
+	} else if (has_run && (memory->is_vouched || poll->wish->is_workload)) {
 		conclude(memory, was_terminated(status) ? BLX__JOB_FAILED : BLX__JOB_SUCCEEDED,
 			was_terminated(status) ? status->cause : "");
 	} else {
@@ -128,20 +119,21 @@ static void judge_down(const struct blx__agent_view *view, struct blx__run_memor
 	}
 }
 
-static void observe(const struct blx__agent_view *view, struct blx__run_memory *memory)
+static void observe(const struct blx__poll *poll, struct blx__run_memory *memory)
 {
-	const blx_unit_status *status = view->status;
+	const blx_unit_status *status = poll->status;
 
 	if (memory->claims > 0) { /* it is not started yet */
-		if (view->failed != NULL) {
-			conclude(memory, BLX__JOB_FAILED, view->failed->message);
+		if (poll->failed != NULL) {
+			conclude(memory, BLX__JOB_FAILED, poll->failed->message);
 		}
 	} else if (has_exited(status)) {
 		conclude(memory, status->cause[0] != '\0' ? BLX__JOB_FAILED : BLX__JOB_SUCCEEDED,
 			status->cause);
-	} else if (is_down(status) && view->calling == 0 && (view->confirmed || view->alone)) {
-		judge_down(view, memory);
-	} else if (has_process(status) && view->licensed) {
+	} else if (blx__unit_is_down(status) && !blx__poll_is_calling(poll) &&
+		   poll->view->lease != BLX__HOST_LEASE_AWAITED) {
+		judge_down(poll, memory);
+	} else if (has_process(status) && poll->view->lease == BLX__HOST_LEASE_VALID) {
 		memory->has_seen_process = true;
 		memory->is_vouched = memory->is_vouched || memory->is_stop_overdue;
 	}
@@ -149,77 +141,35 @@ static void observe(const struct blx__agent_view *view, struct blx__run_memory *
 
 /* The signal of a shutdown fails a oneshot unit, and the host may learn of the shutdown a moment
  * later. Returns whether the report of the failure must wait for that. */
-static bool awaits_shutdown(const struct blx__agent_view *view, struct blx__run_memory *memory)
+static bool awaits_shutdown(const struct blx__poll *poll, struct blx__run_memory *memory)
 {
-	if (memory->may_be_of_shutdown && view->shuts_down) {
+	if (memory->may_be_of_shutdown && poll->view->shuts_down) {
 		memory->exit_status = 0;
 		conclude(memory, BLX__JOB_LOST, SHUT_DOWN);
 	}
-	memory->may_be_of_shutdown = memory->may_be_of_shutdown && !view->shuts_down &&
-				     view->may_shut_down && is_known(view->status) &&
-				     is_down(view->status);
+	memory->may_be_of_shutdown = memory->may_be_of_shutdown && !poll->view->shuts_down &&
+				     poll->view->may_shut_down && blx__unit_is_down(poll->status);
 	return memory->may_be_of_shutdown;
 }
 
-/* ---- steps ---------------------------------------------------------------------- */
+/* ---- a poll --------------------------------------------------------------------- */
 
-static void note(struct blx__agent_step *step, int job_state, int reason, const char *detail)
+const char *blx__run_obstacle(const struct blx__poll *poll)
 {
-	step->is_note = true;
-	step->job_state = job_state;
-	step->reason = reason;
-	(void)snprintf(step->detail, sizeof step->detail, "%.255s", detail);
-}
+	int load = poll->status->load;
 
-/* Returns why this host cannot start the unit; NULL: it can. */
-static const char *fault_of(const struct blx__agent_view *view)
-{
-	int load = view->status->load;
-
-	if (view->failed != NULL) {
-		return view->failed->message;
+	if (poll->failed != NULL) {
+		return poll->failed->message;
 	}
 	if (load == BLX_UNIT_NOT_FOUND) {
-		return view->wish->transient ? NULL : "the unit is not installed";
+		return poll->wish->transient ? NULL : "the unit is not installed";
 	}
 	return load == BLX_UNIT_MASKED ? "the unit is masked"
 	       : load == BLX_UNIT_BAD  ? "the file of the unit is invalid"
 				       : NULL;
 }
 
-/* A host that cannot start the unit leaves the run unclaimed, so that it can move. */
-static void claim(const struct blx__agent_view *view, const struct blx__run_memory *memory,
-	struct blx__agent_step *step)
-{
-	const char *fault = fault_of(view);
-
-	if (fault != NULL && view->wish->seen != BLX_SERVICE_FAILED) {
-		step->seen = BLX_SERVICE_FAILED;
-		step->reason = BLX_REASON_START_FAILED;
-		(void)snprintf(step->detail, sizeof step->detail, "%.255s", fault);
-	} else if (fault != NULL || view->calling != 0) {
-		return;
-	} else if (!is_down(view->status) && view->may_stop) { /* it would pass for this run */
-		step->verb = view->stop_failed ? BLX_UNIT_KILL : BLX_UNIT_STOP;
-	} else if (is_down(view->status) && view->may_try && !memory->is_guard_in_doubt) {
-		note(step, BLX__JOB_CLAIMED, BLX_REASON_NONE, "");
-	}
-}
-
-static void run(const struct blx__agent_view *view, bool is_reporting,
-	struct blx__run_memory *memory, struct blx__agent_step *step)
-{
-	if (memory->claims > 0) {
-		if (!is_reporting && view->calling == 0 && view->may_try) {
-			step->verb = BLX_UNIT_START;
-		}
-	} else if (has_process(view->status) &&
-		   (view->wish->seen != BLX_SERVICE_RUNNING || view->wish->said_silent)) {
-		step->seen = BLX_SERVICE_RUNNING;
-	}
-}
-
-void blx__run_note_lease(struct blx__run_memory *memory, const struct blx__agent_wish *wish,
+static void note_lease(struct blx__run_memory *memory, const struct blx__agent_wish *wish,
 	uint64_t now_ns, uint64_t until_ns)
 {
 	if (memory->epoch != wish->epoch) {
@@ -232,7 +182,8 @@ void blx__run_note_lease(struct blx__run_memory *memory, const struct blx__agent
 	memory->lease_until_ns = until_ns;
 }
 
-void blx__run_note_guard(struct blx__run_memory *memory, const struct blx__agent_wish *wish,
+/* Both times count suspensions. */
+static void note_guard(struct blx__run_memory *memory, const struct blx__agent_wish *wish,
 	uint64_t now_ns, uint64_t until_ns)
 {
 	PRE(memory->epoch == wish->epoch);
@@ -257,39 +208,28 @@ void blx__run_note_guard(struct blx__run_memory *memory, const struct blx__agent
 	memory->is_vouched = memory->is_vouched || memory->claims > 0;
 }
 
-bool blx__plan_run(const struct blx__agent_view *view, bool is_reporting,
-	struct blx__run_memory *memory, struct blx__agent_step *ret_step)
+uint32_t blx__run_observe(const struct blx__poll *poll, struct blx__run_memory *memory)
 {
-	const struct blx__agent_wish *wish = view->wish;
+	const struct blx__agent_view *view = poll->view;
+	const struct blx__agent_wish *wish = poll->wish;
 	bool is_claimed = wish->job_state == BLX__JOB_CLAIMED;
-	bool is_to_run = blx__agent_wish_is_to_run(wish) && is_known(view->status);
+	bool is_final = true;
+	bool has_new_process = poll->status != NULL && has_process(poll->status) &&
+			       (wish->seen != BLX_SERVICE_RUNNING || wish->said_silent);
 
 	PRE(wish->job_state != BLX__JOB_NONE);
-	PRE(memory->epoch == wish->epoch);
 
-	*ret_step = (struct blx__agent_step){.verb = 0};
-	if (is_to_run && is_claimed && memory->outcome == 0) {
-		observe(view, memory);
+	note_lease(memory, wish, poll->now_ns, view->times.lease_until_ns);
+	note_guard(
+		memory, wish, poll->now_ns + view->times.suspended_ns, view->times.guard_until_ns);
+	if (is_claimed && memory->outcome == 0 && blx__agent_wish_is_to_run(wish) &&
+		poll->status != NULL && !view->has_former_unit) {
+		observe(poll, memory);
 	}
-	if (is_claimed && memory->outcome != 0 && wish->here && view->licensed) {
-		if (awaits_shutdown(view, memory)) {
-			return true;
-		}
-		note(ret_step, memory->outcome,
-			memory->outcome == BLX__JOB_SUCCEEDED ? BLX_REASON_NONE
-			: memory->outcome == BLX__JOB_FAILED  ? BLX_REASON_UNIT_FAILED
-							      : BLX_REASON_UNIT_STOPPED,
-			memory->detail);
-		ret_step->job_exit = memory->exit_status;
-		return true;
+	if (is_claimed && memory->outcome != 0 && wish->here &&
+		view->lease == BLX__HOST_LEASE_VALID) {
+		is_final = !awaits_shutdown(poll, memory);
 	}
-	if (!is_to_run || !(view->licensed || wish->shared) || view->shuts_down) {
-		return false;
-	}
-	if (wish->job_state == BLX__JOB_PENDING && view->licensed) {
-		claim(view, memory, ret_step);
-	} else if (is_claimed && view->licensed) {
-		run(view, is_reporting, memory, ret_step);
-	}
-	return true;
+	return (uint32_t)!memory->is_guard_in_doubt << BLX__IF_GUARDED |
+	       (uint32_t)has_new_process << BLX__IF_PROCESS | (uint32_t)is_final << BLX__IF_FINAL;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Decides what a host does about the service of a job: it starts the unit at most once for a run,
- * and reports how the unit has ended. Pure.
+ * Finds out how the run of a job has ended. The rows about jobs in lifecycle_table.c start the unit
+ * at most once for a run, and report that outcome. Pure.
  *
  * The host first claims the run in the record. Only the process that has written the claim starts
  * the unit. Any other process, on this host or on another, only observes it. So a run whose member
@@ -34,17 +34,13 @@ struct blx__run_memory {
 	char detail[BLX__DETAIL_MAX];
 };
 
-/* Call before each decision. until_ns is the end of the host lease. */
-void blx__run_note_lease(struct blx__run_memory *memory, const struct blx__agent_wish *wish,
-	uint64_t now_ns, uint64_t until_ns);
+struct blx__poll;
 
-/* Call after that. until_ns is from decide/guard_time.h, and both times count suspensions. */
-void blx__run_note_guard(struct blx__run_memory *memory, const struct blx__agent_wish *wish,
-	uint64_t now_ns, uint64_t until_ns);
+/* The part of a poll (lifecycle.h) that is about a job. Updates the memory, and returns those
+ * conditions about a job that hold. */
+uint32_t blx__run_observe(const struct blx__poll *poll, struct blx__run_memory *memory);
 
-/* is_reporting: a report is in flight. False: blx__plan_agent() decides, which then starts nothing.
- */
-bool blx__plan_run(const struct blx__agent_view *view, bool is_reporting,
-	struct blx__run_memory *memory, struct blx__agent_step *ret_step);
+/* Returns why this host cannot start the unit, whose status is known; NULL: it can. */
+const char *blx__run_obstacle(const struct blx__poll *poll);
 
 #endif

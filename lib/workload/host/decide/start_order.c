@@ -28,7 +28,8 @@ void blx__plan_start_order(const struct blx__agent_wish *wish, const char *await
 		step->is_note = step->is_note || wish->awaits != 0; /* with no reason */
 		return;
 	}
-	*step = (struct blx__agent_step){.reason = BLX_REASON_DEPENDENCY_PENDING};
+	*step = (struct blx__agent_step){
+		.waiver = step->waiver, .reason = BLX_REASON_DEPENDENCY_PENDING};
 	blx__dependency_explain(awaited, state, step->detail, sizeof step->detail);
 	/* A drain takes a service that is down at once, and would wait for one that is Starting. */
 	if (wish->seen == BLX_SERVICE_UNKNOWN) {

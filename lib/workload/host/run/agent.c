@@ -125,7 +125,6 @@ struct blx__agent_entry *blx__agent_entry_create(
 		blx__free(entry);
 		return NULL;
 	}
-	entry->restarts = -1;
 	entry->may_be_held = true;
 	entry->driver = &blx__driver_unit;
 	memcpy(entry->service, name, strlen(name));
@@ -229,28 +228,16 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	if (entry->wish.owned && entry->wish.seen == BLX_SERVICE_RUNNING) {
 		entry->prepared = entry->wish.epoch; /* maybe by a previous run */
 	}
-	if (entry->wish.epoch != before.epoch) {
-		entry->failed.code = 0; /* of a start that was taken back before its report */
-	}
 	if (before.owned && before.seen == BLX_SERVICE_RUNNING && before.started_with == 0 &&
 		entry->started_with == 0) {
 		entry->started_with = before.command; /* the best that is known */
 	}
-	if (before.sending && !entry->wish.sending) {
-		entry->set_up = 0; /* if the guest stays here, a start wakes it */
-	}
-	if (before.stays != entry->wish.stays) {
-		entry->set_up = 0; /* a start binds or unbinds the unit, also one that runs */
-	}
-	if (entry->revision == 0) { /* continue the backoff of a previous run */
-		entry->retry_ns =
-			agent->ops->mono_ns(agent->data) +
-			blx__agent_left_ns(&entry->wish, agent->ops->time_ns(agent->data));
-	} else if (entry->wish.epoch != before.epoch || entry->wish.restart > before.restart ||
-		   entry->wish.command != before.command) {
-		/* A new assignment, an operator's restart or a new definition does not wait. */
-		entry->retry_ns = 0;
-	}
+	blx__agent_send(entry,
+		&(struct blx__lifecycle_event){.kind = BLX__ON_RECORD,
+			.record = {.before = &before,
+				.is_first = entry->revision == 0,
+				.time_ns = agent->ops->time_ns(agent->data)}},
+		NULL);
 	if (entry->stray || (entry->relevant && entry->created != item->create_revision)) {
 		entry->inherited = true;
 	}
@@ -362,7 +349,7 @@ static bool take_changes(struct blx__agent *agent, const struct blx__tree *tree)
 static bool may_free(const struct blx__agent_entry *entry)
 {
 	return !entry->stray && !entry->inherited && !entry->asked &&
-	       (entry->set_up == 0 || entry->revision == 0) && !blx__agent_is_busy(entry) &&
+	       (entry->state.set_up == 0 || entry->revision == 0) && !blx__agent_is_busy(entry) &&
 	       (entry->relevant ? blx__agent_evict(entry) : !blx__agent_keeps_observing(entry));
 }
 

@@ -406,7 +406,7 @@ static void check_follow_run(const struct blx__agent_entry *entry, struct blx__a
 	const blx_unit_status *status = &entry->status;
 	bool is_replaced = entry->start.busy &&
 			   (!entry->start.was_up || entry->start.unit.verb == BLX_UNIT_RESTART);
-	bool is_up = !is_replaced && blx__agent_is_up(status);
+	bool is_up = !is_replaced && blx__unit_is_up(status);
 
 	if (!is_replaced && !blx__agent_is_answered(entry)) {
 		return;
@@ -459,13 +459,16 @@ static void observe_check(
 		check->failures = check_is_dead(entry) ? check->failures : entry->wish.failures;
 		check_probe(entry, tree);
 		/* The host could not restart a unit that its list forbids. */
-		view->is_dead = check_is_dead(entry) && entry->refused.code == 0;
-		view->is_death_reported = check->failures != entry->wish.failures;
+		if (check_is_dead(entry) && entry->refused.code == 0) {
+			view->health = check->failures != entry->wish.failures ? BLX__CHECK_REPORTED
+									       : BLX__CHECK_GAVE_UP;
+		} else if (check->digest == 0 && !check->has_result) {
+			view->health = BLX__CHECK_PENDING;
+		}
 		view->unready = check->run.cause;
 	}
 	view->readiness = check->run.state;
 	if (check->digest == 0) { /* without a check, the report of Running says that it is ready */
-		view->proven = view->proven && (!check->has_run || check->has_result);
 		view->readiness = check->run.state == BLX_READINESS_NOT_READY
 					  ? BLX_READINESS_NOT_READY
 					  : BLX_READINESS_UNKNOWN;
@@ -488,11 +491,12 @@ static bool has_ports_to_inspect(const struct blx__agent_entry *entry)
 /* A driver's "not ready" counts also if a check passes. */
 static void observe_driver(const struct blx__agent_entry *entry, struct blx__agent_view *view)
 {
-	if (!blx__agent_is_answered(entry) || !blx__agent_is_up(&entry->status)) {
+	if (!blx__agent_is_answered(entry) || !blx__unit_is_up(&entry->status)) {
 		view->readiness = entry->wish.readiness == BLX_READINESS_NOT_READY
 					  ? BLX_READINESS_NOT_READY
 					  : view->readiness;
-	} else if (strcmp(entry->status.sub, BLX__SUB_NOT_READY) == 0 && !view->is_dead) {
+	} else if (strcmp(entry->status.sub, BLX__SUB_NOT_READY) == 0 &&
+		   !blx__check_has_given_up(view->health)) {
 		view->readiness = BLX_READINESS_NOT_READY;
 		view->unready = entry->status.text;
 	}

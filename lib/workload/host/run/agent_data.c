@@ -28,7 +28,7 @@ void blx__agent_data_take(
 		data->refusals = 0;
 	}
 	if (blx__data_kind(&data->wish.data) == BLX__DATA_NONE) {
-		data->is_undeclared = entry->set_up != 0 || entry->start.busy;
+		data->is_undeclared = entry->state.set_up != 0 || entry->start.busy;
 	}
 	data->entry = entry;
 	data->wish = wish;
@@ -77,7 +77,8 @@ void blx__agent_data_ask(struct blx__agent_data *data, enum blx__data_verb verb,
 			.stamp = data->asked.stamp,
 			.is_accepted = data->asked.is_accepted &&
 				       (is_for_start || verb == BLX__DATA_SURVEY),
-			.has_run = verb == BLX__DATA_CLOSE || (data->asked.is_owner && entry->ran)},
+			.has_run = verb == BLX__DATA_CLOSE ||
+				   (data->asked.is_owner && entry->state.ran)},
 		.unit = entry->unit,
 		.drbd = data->asked.data.drbd,
 		.timeout_ms = timeout_ms,

@@ -10,9 +10,6 @@
 #include "workload/host/run/agent_impl.h"
 #include "workload/host/run/data_dirs.h"
 
-/* The code with which a start ends that the host refuses for its data. */
-#define BLX__DATA_REFUSED BLX_ENOPLACE
-
 /* What a start or a stop waits for. The last call of either is the table's alone. */
 enum blx__data_phase {
 	BLX__DATA_IDLE = 0,

@@ -29,8 +29,8 @@ static struct blx__fence_view view_of(const struct blx__agent_entry *entry)
 	return (struct blx__fence_view){.stop_ms = wish->stop_ms,
 		.promised_ms = wish->fence_ms,
 		.timeout_ms = wish->fence_timeout != 0 ? wish->fence_timeout : default_ms,
-		.is_up = wish->seen == BLX_SERVICE_RUNNING && entry->set_up == wish->epoch &&
-			 entry->known && blx__agent_is_up(&entry->status),
+		.is_up = wish->seen == BLX_SERVICE_RUNNING && entry->state.set_up == wish->epoch &&
+			 entry->known && blx__unit_is_up(&entry->status),
 		.is_covered = entry->is_held && blx__agent_covers(entry)};
 }
 

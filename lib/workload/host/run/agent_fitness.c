@@ -24,7 +24,7 @@ void blx__agent_fitness_note(struct blx__agent_entry *entry)
 		return;
 	}
 	if ((entry->fitness.lacks & LACKS_FOR_START) != 0 && (lacks & LACKS_FOR_START) == 0) {
-		entry->retry_ns = 0; /* the cause of its failures is gone */
+		blx__agent_notify(entry, BLX__ON_CAUSE_GONE);
 	}
 	blx__fitness_note(&entry->fitness, lacks, now_ns(entry));
 }

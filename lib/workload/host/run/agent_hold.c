@@ -9,9 +9,6 @@
 
 #include <stdio.h>
 
-/* After a lease has expired, a stop by the guard begins within this time. */
-#define LAPSE_NS (2 * BLX__NS_PER_S)
-
 /* The gate must not allow a unit that this host refuses to touch. It opens for a job's run only
  * after the claim, because systemd may still execute a late start of the run before. */
 static bool is_to_be_held(const struct blx__agent_entry *entry)
@@ -35,10 +32,11 @@ static void note_lapse(struct blx__agent *agent)
 		return;
 	}
 	blx__agent_foreach_awake (entry, agent) {
-		entry->may_lack_address = entry->may_lack_address || !entry->watch.stays;
-		if (agent->guard_time.lease_until_ns != 0 && !entry->wish.shared &&
-			!entry->watch.stays && (entry->ran || entry->start.busy)) {
-			entry->lapse_until_ns = agent->ops->mono_ns(agent->data) + LAPSE_NS;
+		if (!entry->watch.stays) {
+			blx__agent_notify(entry, BLX__ON_GATE_CLOSED);
+		}
+		if (!entry->watch.stays && agent->guard_time.lease_until_ns != 0) {
+			blx__agent_notify(entry, BLX__ON_LEASE_EXPIRED);
 		}
 	}
 }
@@ -82,8 +80,9 @@ void blx__agent_hold(struct blx__agent *agent, void (*done)(void *data, const bl
 	}
 	blx__agent_foreach_awake (entry, agent) {
 		entry->is_held = is_to_be_held(entry);
-		entry->may_lack_address = entry->may_lack_address || !entry->is_held;
-		if (entry->is_held) {
+		if (!entry->is_held) {
+			blx__agent_notify(entry, BLX__ON_GATE_CLOSED);
+		} else {
 			entry->may_be_held = true;
 			INVARIANT(hold.count < agent->index.awake_count);
 			units[hold.count++] = (struct blx__hold_unit){.manager = entry->manager,

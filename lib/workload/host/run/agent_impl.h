@@ -8,7 +8,7 @@
 #include "workload/host/run/driver.h"
 #include "workload/host/decide/fence_limit.h"
 #include "workload/host/decide/fitness.h"
-#include "workload/host/decide/run.h"
+#include "workload/host/decide/lifecycle.h"
 #include "store/record/table/structs.h"
 #include "store/record/service/unit_report.h"
 
@@ -28,11 +28,9 @@ struct blx__agent_call {
 	uint8_t *inputs;              /* owned; setup borrows them */
 	int64_t sources_digest;       /* of these; 0: there is no secret or file */
 	int64_t epoch;
-	int64_t restart;
 	uint64_t began_ns;
 	bool busy;
-	bool was_up;    /* the unit, when a start began */
-	bool is_racing; /* a stop that began during a start; systemd may get them in either order */
+	bool was_up;             /* the unit, when a start began */
 	struct blx__vm_job *job; /* that performs the call, for a VM; NULL: none */
 };
 
@@ -83,6 +81,7 @@ struct blx__agent_entry {
 	bool loser;      /* its unit belongs to an older service */
 	bool is_doubted; /* its record is not confirmed: leave the unit as it is */
 	struct blx__agent_wish wish;
+	struct blx__lifecycle state; /* changed only by blx__agent_send() */
 	const struct blx__driver *driver;
 	char manager[BLX__MANAGER_SIZE];
 	char unit[BLX_UNIT_NAME_SIZE];
@@ -100,11 +99,7 @@ struct blx__agent_entry {
 	bool is_held; /* by the last hold, which may not have taken effect yet */
 	/* No hold without the unit has taken effect since the last one with it, or in this run. */
 	bool may_be_held;
-	bool was_used;    /* this host was to run its unit at some time */
-	bool has_address; /* the last start had a floating address */
-	/* Its keeper ends when the gate closes, even if the unit runs on. Only a start restores it.
-	 */
-	bool may_lack_address;
+	bool was_used; /* this host was to run its unit at some time */
 	struct blx__fence_limit fence;
 
 	struct blx__unit_watch watch;
@@ -117,57 +112,25 @@ struct blx__agent_entry {
 	bool has_no_manager; /* the host shuts down, and the unit's manager has ended */
 	struct blx__fitness fitness;
 	struct blx__agent_ports ports;
-	uint64_t changed_ns;
-	uint64_t up_ns; /* since when the unit is up, or since its failures were last forgotten */
-	bool ran;       /* the unit was up, and its end has not been reported */
-	bool lapsed;    /* it went down without a host lease, and was not started since */
-	/* A lease has expired. The guard may stop the unit until then, even after a renewal. */
-	uint64_t lapse_until_ns;
-	bool ended_early; /* it went down before the first lease of this run */
-	int64_t restarts; /* restarts by systemd, including a pending one; -1: unknown */
-	bool is_pending;  /* such a restart was seen pending, after the last start was answered */
-	bool crashed;     /* restarts has grown and that is not reported yet */
-	char crash[sizeof(((blx_unit_status *)0)->cause)]; /* the cause; empty: unknown */
-	uint64_t silent_ns;                                /* since when the status is unknown */
+	uint64_t silent_ns; /* since when the status is unknown */
 
 	struct blx__agent_call start; /* or restart */
 	struct blx__agent_call stop;  /* or kill */
-	uint64_t retry_ns;            /* earliest time of the next start; below, of the next stop */
-	uint64_t stop_again_ns;
-	int64_t revivals; /* starts without a lease, since the last one with it */
-	int64_t set_up;
-	int64_t restarted;
-	int64_t started_with; /* digest of the command that the unit runs; 0: unknown */
+	int64_t started_with;         /* digest of the command that the unit runs; 0: unknown */
 	struct blx__agent_inputs inputs;
-	blx_error failed; /* error of the last start; code 0: nothing to report */
-	uint64_t failed_ns;
-	bool was_refused; /* the last failure was a refusal by this host, so the unit did not run */
-	bool has_old_refusal; /* the record has a refusal by an earlier list of the host */
-	bool stop_failed;
-	uint64_t report;    /* number of the report under way; 0: none */
-	int reported;       /* the state that it reports */
-	bool says_restarts; /* it says that systemd starts the unit again */
-	bool said_restarts; /* the last report that was applied says so */
-
-	/* While the record says NotReady: its last cause, since when, and how many it has had. */
-	uint32_t cause_sum;
-	uint32_t causes;
-	uint64_t cause_ns;
+	uint64_t report; /* number of the report under way; 0: none */
 
 	struct blx__agent_check *check; /* owned; NULL: it has none, or is not to run here */
 	struct blx__agent_after *after; /* owned; NULL: no start has needed it */
 	struct blx__agent_data *data;   /* owned; NULL: the service has never had data */
 
-	struct blx__run_memory run; /* of a job */
 	/* The status is newer than what host/shutdown has read, so shuts_down may be outdated. */
 	bool may_shut_down;
-	bool reports_claim; /* the report in flight claims a run */
 
 	/* Of a VM. */
 	int vm_fault;         /* enum blx__unit_fault, by its last boot or a later inspection */
 	uint64_t vm_fault_ns; /* when that was */
 	uint64_t vm_fault_of; /* the record that it is about, by created */
-	bool is_tidy;         /* the unit was stopped, and nothing has started it since */
 	int64_t prepared;     /* the epoch whose addresses the runner has; 0: unknown */
 	struct blx__vm_job *question; /* owned, like the next; NULL: none */
 	struct blx__vm_job *move;
@@ -175,6 +138,25 @@ struct blx__agent_entry {
 	struct blx__vm_watch *guest; /* owned; NULL: none */
 	uint64_t progress_ns;        /* when the progress of a copy was last written */
 };
+
+/* Sends an event to the entry's state machine, with the time and the entry's wish. ret_effects may
+ * be NULL. */
+static inline void blx__agent_send(struct blx__agent_entry *entry,
+	struct blx__lifecycle_event *event, struct blx__agent_step *ret_effects)
+{
+	struct blx__agent_step effects;
+
+	event->now_ns = entry->agent->ops->mono_ns(entry->agent->data);
+	event->wish = &entry->wish;
+	blx__lifecycle_step(&entry->state, event, ret_effects != NULL ? ret_effects : &effects);
+}
+
+/* Sends an event that has no data. */
+static inline void blx__agent_notify(
+	struct blx__agent_entry *entry, enum blx__lifecycle_event_kind kind)
+{
+	blx__agent_send(entry, &(struct blx__lifecycle_event){.kind = kind}, NULL);
+}
 
 /* ---- agent.c ---- */
 
@@ -215,11 +197,6 @@ static inline bool blx__agent_covers(const struct blx__agent_entry *entry)
 static inline bool blx__agent_is_answered(const struct blx__agent_entry *entry)
 {
 	return entry->known && entry->status.active != BLX_UNIT_LOST;
-}
-
-static inline bool blx__agent_is_up(const blx_unit_status *status)
-{
-	return status->active == BLX_UNIT_ACTIVE || status->active == BLX_UNIT_RELOADING;
 }
 
 /* Judges by the last status, which may be of a former watch. */

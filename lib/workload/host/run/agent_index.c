@@ -144,9 +144,9 @@ static bool unit_is_at_rest(const struct blx__agent_entry *entry)
 /* A step or a hold has yet to clear what an earlier run on this host has left. */
 static bool has_leftovers(const struct blx__agent_entry *entry)
 {
-	return blx__agent_is_busy(entry) || entry->is_held || entry->may_be_held || entry->ran ||
-	       entry->set_up != 0 || entry->started_with != 0 || entry->inputs.is_known ||
-	       entry->check != NULL;
+	return blx__agent_is_busy(entry) || entry->is_held || entry->may_be_held ||
+	       entry->state.ran || entry->state.set_up != 0 || entry->started_with != 0 ||
+	       entry->inputs.is_known || entry->check != NULL;
 }
 
 bool blx__agent_try_sleep(struct blx__agent_entry *entry)

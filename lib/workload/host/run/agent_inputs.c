@@ -138,10 +138,10 @@ void blx__agent_inputs_follow(struct blx__agent_entry *entry, const struct blx__
 
 	if (inputs->sources != NULL && current_digest(entry, tree) == 0) {
 		inputs->has_lacked = true;
-	} else if (inputs->has_lacked && !entry->start.busy && entry->failed.code == 0) {
+	} else if (inputs->has_lacked && !entry->start.busy && entry->state.failed.code == 0) {
 		/* Not earlier, because the report of a failure begins a back-off. */
 		inputs->has_lacked = false;
-		entry->retry_ns = 0;
+		blx__agent_notify(entry, BLX__ON_CAUSE_GONE);
 	}
 }
 
@@ -153,7 +153,7 @@ static bool has_changed(
 	int64_t current = current_digest(entry, tree);
 
 	*ret_started = inputs->is_known ? inputs->started : inputs->recorded;
-	if (*ret_started == 0 && !inputs->is_known && entry->set_up != 0) {
+	if (*ret_started == 0 && !inputs->is_known && entry->state.set_up != 0) {
 		*ret_started = current; /* an earlier run has ended before its report */
 	}
 	return *ret_started != 0 && current != 0 && current != *ret_started;

@@ -16,7 +16,7 @@ static void renew_refusal(struct blx__agent_entry *entry)
 {
 	if (entry->refused.code == BLX_EPERM && entry->wish.owned &&
 		entry->wish.seen == BLX_SERVICE_FAILED && blx__agent_is_down(entry)) {
-		entry->has_old_refusal = true;
+		blx__agent_notify(entry, BLX__ON_REFUSAL_STALE);
 		blx__agent_forget(entry);
 		entry->agent->hold_due = true;
 	}
@@ -36,7 +36,7 @@ void blx__agent_list_follow(struct blx__agent *agent)
 	}
 	if (agent->report.list_generation != 0) {
 		blx__agent_foreach_awake (entry, agent) {
-			entry->retry_ns = 0;
+			blx__agent_notify(entry, BLX__ON_CAUSE_GONE);
 			renew_refusal(entry);
 		}
 	}

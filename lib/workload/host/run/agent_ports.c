@@ -202,7 +202,7 @@ static bool is_kept_from_port(const struct blx__agent_entry *entry)
 {
 	const struct blx__agent_wish *wish = &entry->wish;
 
-	if (!blx__agent_is_answered(entry) || !blx__agent_is_up(&entry->status)) {
+	if (!blx__agent_is_answered(entry) || !blx__unit_is_up(&entry->status)) {
 		return !wish->owned || has_failed_here(wish);
 	}
 	return blx__agent_is_blocked(entry) ||
@@ -218,7 +218,7 @@ static void entry_judge(struct blx__agent_entry *entry)
 	update_blame(entry, taker);
 	is_taken = (taker.is_certain || ports->blamed_ns != 0) && is_kept_from_port(entry);
 	if (ports->taken != 0 && taker.server == NULL) {
-		entry->retry_ns = 0; /* the cause of its failures is gone */
+		blx__agent_notify(entry, BLX__ON_CAUSE_GONE);
 	}
 	ports->taken = 0;
 	if (is_taken && taker.server != NULL) {

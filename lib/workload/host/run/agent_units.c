@@ -301,7 +301,7 @@ void blx__agent_stand_down(struct blx__agent *agent, bool stands_down)
 /* A unit with an invalid name never runs, and that of a loser has another entry. */
 static bool may_run(const struct blx__agent_entry *entry)
 {
-	return (entry->relevant || entry->stray || entry->inherited || entry->set_up != 0) &&
+	return (entry->relevant || entry->stray || entry->inherited || entry->state.set_up != 0) &&
 	       !entry->loser && entry->refused.code != BLX_EINVAL && !blx__agent_is_down(entry);
 }
 

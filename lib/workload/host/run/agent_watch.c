@@ -16,30 +16,6 @@
 /* How long a refusal stands that was not known at once. */
 #define REFUSED_NS UINT64_C(2000000000)
 
-/* Returns whether this is a new run of the unit since the last status. */
-static bool has_come_up(const struct blx__agent_entry *entry, const blx_unit_status *status)
-{
-	return blx__agent_is_up(status) &&
-	       (!blx__agent_is_up(&entry->status) || status->main_pid != entry->status.main_pid ||
-		       status->restarts != entry->status.restarts);
-}
-
-/* Detects restarts by systemd (Restart=), including one that is still pending. An explicit
- * start resets systemd's counter to 0, and its answer may come after the crash. So the counter
- * alone does not show the first pending restart. */
-static void count_restarts(struct blx__agent_entry *entry, const blx_unit_status *status)
-{
-	bool waits = blx__unit_awaits_restart(status);
-	int64_t restarts = (int64_t)status->restarts + waits;
-
-	if (entry->restarts >= 0 && (restarts > entry->restarts || (waits && !entry->is_pending))) {
-		entry->crashed = true;
-		memcpy(entry->crash, status->cause, sizeof entry->crash);
-	}
-	entry->restarts = restarts;
-	entry->is_pending = waits;
-}
-
 /* Refuses aliases, so that two services cannot control one unit under two names. */
 static void check_name(struct blx__agent_entry *entry, const blx_unit_status *status)
 {
@@ -62,16 +38,12 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 	PRE(entry->watching);
 
 	blx__agent_wake(entry);
-	entry->changed_ns = agent->ops->mono_ns(agent->data);
+	blx__agent_send(entry,
+		&(struct blx__lifecycle_event){.kind = BLX__ON_STATUS, .status = status}, NULL);
 	if (blx__agent_is_answered(entry)) {
-		entry->silent_ns = entry->changed_ns;
+		entry->silent_ns = entry->state.changed_ns;
 	}
-	if (has_come_up(entry, status)) {
-		entry->up_ns = entry->changed_ns;
-	}
-	entry->ran = entry->ran || blx__agent_is_up(status);
 	if (status->active != BLX_UNIT_LOST) {
-		count_restarts(entry, status);
 		blx__fence_limit_note(&entry->fence, watch->fence_floor_ms, watch->fence_ms);
 	}
 	check_name(entry, status);
@@ -79,7 +51,6 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 	entry->may_shut_down = agent->watches_shutdown;
 	entry->known = true;
 	blx__agent_fitness_note(entry);
-	entry->is_tidy = entry->is_tidy && blx__agent_is_down(entry);
 	agent->ops->wake(agent->data);
 }
 
@@ -235,9 +206,7 @@ static bool is_watched(const struct blx__agent_entry *entry, bool is_same_unit)
 /* What the former unit did says nothing about the next one. */
 static void forget_run(struct blx__agent_entry *entry)
 {
-	entry->restarts = -1;
-	entry->ran = false;
-	entry->crashed = false;
+	blx__agent_notify(entry, BLX__ON_UNIT_REPLACED);
 	entry->started_with = 0;
 	entry->fence = (struct blx__fence_limit){0};
 	entry->agent->hold_due = true;
@@ -278,7 +247,7 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 	}
 	entry->has_former_unit = false;
 	/* The host's list may forbid the next program. The running one must still be stopped. */
-	entry->watches_former = entry->watches_former && is_same_unit && entry->set_up != 0 &&
+	entry->watches_former = entry->watches_former && is_same_unit && entry->state.set_up != 0 &&
 				entry->refused.code == 0;
 	if (entry->watching) {
 		agent->units->ops->unwatch(agent->units, &entry->watch);
@@ -325,7 +294,7 @@ static void watch_next(struct blx__agent_entry *entry, const struct blx__tree *t
 	}
 	/* The former program has ended. No step could note that, as the new watch drops the state.
 	 */
-	entry->set_up = 0;
+	blx__agent_notify(entry, BLX__ON_SETUP_STALE);
 	service = blx__agent_read(entry, tree);
 	if (service != NULL) {
 		blx__agent_watch_unit(entry, service);

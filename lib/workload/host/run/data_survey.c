@@ -134,7 +134,7 @@ static void follow_run(struct blx__agent_data *data)
 	}
 	if (may_stamp(data) && (data->wish.stamp.id == 0 || data->owes_stamp || is_filled)) {
 		blx__agent_data_ask(data, BLX__DATA_CLOSE, false, SYNC_TIMEOUT_MS, on_stamped);
-	} else if (is_blank && !has_survey(data, pause_since(data, entry->up_ns))) {
+	} else if (is_blank && !has_survey(data, pause_since(data, entry->state.up_ns))) {
 		survey(data);
 	}
 }
@@ -142,8 +142,9 @@ static void follow_run(struct blx__agent_data *data)
 void blx__data_survey_resume(struct blx__agent_data *data)
 {
 	const struct blx__agent_entry *entry = data->entry;
-	bool runs = blx__agent_wish_is_to_run(&entry->wish) && entry->set_up == entry->wish.epoch &&
-		    entry->known && blx__agent_is_up(&entry->status);
+	bool runs = blx__agent_wish_is_to_run(&entry->wish) &&
+		    entry->state.set_up == entry->wish.epoch && entry->known &&
+		    blx__unit_is_up(&entry->status);
 
 	if (data->is_asking && data->answered == on_stamped &&
 		!(blx__agent_wish_is_to_run(&entry->wish) && may_stamp(data))) {

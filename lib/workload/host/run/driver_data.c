@@ -18,7 +18,6 @@
 
 #define CHECK_TIMEOUT_MS 30000
 #define CLOSE_MIN_MS     5000
-#define STOP_SLACK_MS    5000
 
 /* The record explains a check that takes longer. */
 #define QUIET_NS (3 * BLX__NS_PER_S)
@@ -37,8 +36,8 @@ static bool may_close(const struct blx__agent_data *data)
 	const struct blx__agent_entry *entry = data->entry;
 
 	return entry->revision != 0 && blx__agent_covers(entry) && !entry->agent->ending &&
-	       (entry->report == 0 || entry->reported == BLX_SERVICE_UNKNOWN ||
-		       entry->reported == BLX_SERVICE_RUNNING) &&
+	       (entry->report == 0 || entry->state.report.seen == BLX_SERVICE_UNKNOWN ||
+		       entry->state.report.seen == BLX_SERVICE_RUNNING) &&
 	       blx__data_may_close(&data->wish, data->was_up, entry->agent->lease_epoch);
 }
 
@@ -157,7 +156,7 @@ static void start_undo(struct blx__agent_data *data)
 	data->step = (struct blx__unit_call){.verb = BLX_UNIT_STOP,
 		.manager = entry->manager,
 		.unit = entry->unit,
-		.timeout_ms = (uint32_t)(2 * entry->wish.stop_ms + STOP_SLACK_MS),
+		.timeout_ms = (uint32_t)blx__agent_stop_limit_ms(&entry->wish),
 		.done = on_undone,
 		.data = data};
 	call_table(data, &data->step);
@@ -359,7 +358,7 @@ static void stop(struct blx__agent_call *call)
 	}
 	PRE(data->stop_phase == BLX__DATA_IDLE);
 	data->is_open = false;
-	data->was_up = entry->ran || blx__agent_is_up(&entry->status);
+	data->was_up = entry->state.ran || blx__unit_is_up(&entry->status);
 	data->is_overtaken = data->start_phase != BLX__DATA_IDLE;
 	if (start_waits_here(data)) {
 		(void)start_goes_on(data);
@@ -380,7 +379,7 @@ static void bind_declared(struct blx__agent_data *data)
 	if (data->is_undeclared && blx__agent_is_answered(entry) && entry->refused.code == 0 &&
 		!blx__agent_is_unfit(entry, why)) {
 		data->is_undeclared = false;
-		entry->set_up = 0;
+		blx__agent_notify(entry, BLX__ON_SETUP_STALE);
 	}
 }
 
@@ -408,10 +407,12 @@ static void resume(struct blx__agent_entry *entry)
 
 static void observe(struct blx__agent_entry *entry, struct blx__agent_view *view)
 {
-	view->lacks_data = view->failed != NULL && view->failed->code == BLX__DATA_REFUSED;
-	view->may_try = view->may_try && !blx__agent_lacks_data(entry);
+	view->has_data = true;
+	view->bars_start = blx__agent_lacks_data(entry);
 	/* At a shutdown systemd stops the unit, and the last stamp is still to be written. */
-	view->owes_stop = entry->data != NULL && entry->data->is_open && may_close(entry->data);
+	if (entry->data != NULL && entry->data->is_open && may_close(entry->data)) {
+		view->residue = BLX__RESIDUE_DATA;
+	}
 }
 
 static bool migrate(struct blx__agent_entry *entry, const struct blx__tree *tree, const char *id,

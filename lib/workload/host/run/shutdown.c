@@ -46,7 +46,7 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 		probe->read_ns = probe->watched_ns;
 		probe->is_down = !status->job && (status->active == BLX_UNIT_INACTIVE ||
 							 status->active == BLX_UNIT_HAS_FAILED);
-		probe->was_up = probe->was_up || blx__agent_is_up(status);
+		probe->was_up = probe->was_up || blx__unit_is_up(status);
 	}
 	agent->ops->wake(agent->data);
 }
@@ -118,16 +118,18 @@ static void check_end_of_run(struct blx__shutdown *shutdown, struct blx__agent_e
 {
 	const struct blx__agent *agent = shutdown->agent;
 	struct blx__shutdown_probe *target = &shutdown->target;
-	bool has_ended = entry->run.claims == 0 && !entry->start.busy && blx__agent_is_down(entry);
+	bool has_ended =
+		entry->state.job.claims == 0 && !entry->start.busy && blx__agent_is_down(entry);
 	/* A user's manager may be the only one that this member can reach. */
 	bool is_unreadable =
 		!target->is_watched ||
 		(entry->manager[0] != '\0' && target->is_answered && target->read_ns == 0);
 
-	if (is_unreadable || entry->wish.is_workload || target->read_ns > entry->changed_ns) {
+	if (is_unreadable || entry->wish.is_workload || target->read_ns > entry->state.changed_ns) {
 		entry->may_shut_down = false;
-	} else if (has_ended && target->is_answered && target->watched_ns <= entry->changed_ns &&
-		   agent->ops->mono_ns(agent->data) > entry->changed_ns) {
+	} else if (has_ended && target->is_answered &&
+		   target->watched_ns <= entry->state.changed_ns &&
+		   agent->ops->mono_ns(agent->data) > entry->state.changed_ns) {
 		probe_watch(target);
 	}
 }

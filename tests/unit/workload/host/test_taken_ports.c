@@ -82,10 +82,10 @@ Test(taken_ports, a_socket_counts_from_its_second_list_until_it_is_gone)
 	previous_list = last_list;
 	cr_assert_eq(taken(), 80);
 	cr_assert_str_eq(web.ports.taker, "nginx.service");
-	web.retry_ns = 1;
+	web.state.retry_ns = 1;
 	last_list.count = 0;
 	cr_assert_eq(taken(), 0);
-	cr_assert_eq(web.retry_ns, 0);
+	cr_assert_eq(web.state.retry_ns, 0);
 }
 
 Test(taken_ports, its_own_unit_and_an_unknown_owner_are_no_other_server)

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "workload/host/decide/agent.h"
+#include "workload/host/decide/lifecycle.h"
 #include "support/test.h"
 
 #include <string.h>
 
-#define S INT64_C(1000000000)
+#define S   INT64_C(1000000000)
+
+#define NOW ((uint64_t)(1000 * S))
 
 static struct blx__agent_wish wish;
+static struct blx__lifecycle state;
 static struct blx__agent_view view;
 static blx_unit_status status;
-static blx_error failure;
 static struct blx__agent_step step;
 
 /* An exclusive service of this host's that is wanted, with a lease; its unit as told. */
@@ -22,21 +24,19 @@ static void given(int active)
 		.stop_ms = 500};
 	status =
 		(blx_unit_status){.size = sizeof status, .load = BLX_UNIT_LOADED, .active = active};
-	failure = (blx_error)BLX_ERROR_INIT;
-	view = (struct blx__agent_view){.wish = &wish,
-		.status = &status,
-		.licensed = true,
-		.confirmed = true,
-		.settled = true,
-		.proven = true,
-		.may_try = true,
-		.may_stop = true,
-		.set_up = active == BLX_UNIT_ACTIVE ? 3 : 0};
+	state = (struct blx__lifecycle){
+		.up_ns = NOW - 60 * S, .set_up = active == BLX_UNIT_ACTIVE ? 3 : 0};
+	view = (struct blx__agent_view){
+		.wish = &wish, .status = &status, .lease = BLX__HOST_LEASE_VALID};
 }
 
 static void when_decided(void)
 {
-	blx__plan_agent(&view, &step);
+	struct blx__lifecycle_event event = {
+		.kind = BLX__ON_POLL, .now_ns = NOW, .wish = &wish, .view = &view};
+
+	state.unit.active = status.active;
+	blx__lifecycle_step(&state, &event, &step);
 }
 
 static void then(int verb, int seen)
@@ -55,7 +55,7 @@ Test(agent, one_that_should_run_is_started)
 Test(agent, without_a_lease_nothing_exclusive_is_started)
 {
 	given(BLX_UNIT_INACTIVE);
-	view.licensed = false;
+	view.lease = BLX__HOST_LEASE_EXPIRED;
 	when_decided();
 	then(0, 0);
 	wish.shared = true;
@@ -67,13 +67,12 @@ Test(agent, before_the_first_lease_a_shared_one_is_neither_started_nor_stopped)
 {
 	given(BLX_UNIT_INACTIVE);
 	wish.shared = true;
-	view.licensed = view.confirmed = false;
-	view.alone = true;
+	view.lease = BLX__HOST_LEASE_ABSENT;
 	when_decided();
 	then(0, 0);
 	status.active = BLX_UNIT_ACTIVE;
 	wish.seen = BLX_SERVICE_RUNNING;
-	view.set_up = 3;
+	state.set_up = 3;
 	when_decided();
 	then(0, 0);
 }
@@ -81,7 +80,7 @@ Test(agent, before_the_first_lease_a_shared_one_is_neither_started_nor_stopped)
 Test(agent, what_runs_when_the_lease_is_over_is_stopped)
 {
 	given(BLX_UNIT_ACTIVE);
-	view.licensed = false;
+	view.lease = BLX__HOST_LEASE_EXPIRED;
 	when_decided();
 	then(BLX_UNIT_STOP, 0);
 }
@@ -89,11 +88,10 @@ Test(agent, what_runs_when_the_lease_is_over_is_stopped)
 Test(agent, a_run_that_never_had_a_lease_leaves_it_to_the_guard_until_one_would_be_over)
 {
 	given(BLX_UNIT_ACTIVE);
-	view.licensed = false;
-	view.confirmed = false;
+	view.lease = BLX__HOST_LEASE_AWAITED;
 	when_decided();
 	then(0, 0);
-	view.alone = true;
+	view.lease = BLX__HOST_LEASE_ABSENT;
 	when_decided();
 	then(BLX_UNIT_STOP, 0);
 }
@@ -101,10 +99,10 @@ Test(agent, a_run_that_never_had_a_lease_leaves_it_to_the_guard_until_one_would_
 Test(agent, one_that_runs_is_bound_first_and_then_told)
 {
 	given(BLX_UNIT_ACTIVE);
-	view.set_up = 2;
+	state.set_up = 2;
 	when_decided();
 	then(BLX_UNIT_START, 0);
-	view.set_up = 3;
+	state.set_up = 3;
 	when_decided();
 	then(0, BLX_SERVICE_RUNNING);
 	wish.seen = BLX_SERVICE_RUNNING;
@@ -119,7 +117,7 @@ Test(agent, one_that_runs_without_a_usable_file_is_stopped_after_three_failures)
 
 	for (i = 0; i < sizeof loads / sizeof loads[0]; i++) {
 		given(BLX_UNIT_ACTIVE);
-		view.set_up = 0;
+		state.set_up = 0;
 		wish.seen = BLX_SERVICE_FAILED;
 		wish.failures = 3;
 		when_decided();
@@ -127,18 +125,18 @@ Test(agent, one_that_runs_without_a_usable_file_is_stopped_after_three_failures)
 		status.load = loads[i];
 		when_decided();
 		then(BLX_UNIT_STOP, 0);
-		view.stop_failed = true;
+		state.stop_failed = true;
 		when_decided();
 		then(BLX_UNIT_KILL, 0);
-		view.may_try = false;
+		state.retry_ns = NOW + S;
 		when_decided();
 		then(0, 0);
-		view.may_try = true;
+		state.retry_ns = 0;
 		wish.failures = 2;
 		when_decided();
 		then(BLX_UNIT_START, 0);
 		wish.failures = 3;
-		view.set_up = 3; /* it was bound before it lost its file */
+		state.set_up = 3; /* it was bound before it lost its file */
 		when_decided();
 		then(0, BLX_SERVICE_RUNNING);
 	}
@@ -152,7 +150,7 @@ Test(agent, a_restart_is_done_once_and_told)
 	wish.restarted = 1;
 	when_decided();
 	then(BLX_UNIT_RESTART, 0);
-	view.restarted = 2;
+	state.restarted = 2;
 	when_decided();
 	then(0, BLX_SERVICE_RUNNING);
 	cr_assert(step.was_restarted);
@@ -161,12 +159,12 @@ Test(agent, a_restart_is_done_once_and_told)
 Test(agent, one_that_went_down_is_told_before_it_is_started_again)
 {
 	given(BLX_UNIT_HAS_FAILED);
-	view.ran = true;
+	state.ran = true;
 	wish.seen = BLX_SERVICE_RUNNING;
-	view.settled = false;
+	state.changed_ns = NOW;
 	when_decided();
 	then(0, 0);
-	view.settled = true;
+	state.changed_ns = 0;
 	when_decided();
 	then(0, BLX_SERVICE_FAILED);
 	cr_assert(step.is_failure);
@@ -190,23 +188,21 @@ Test(agent, one_that_is_down_after_a_reboot_has_not_failed)
 Test(agent, what_a_start_came_to_is_told)
 {
 	given(BLX_UNIT_INACTIVE);
-	failure.code = BLX_EMASKED;
-	strcpy(failure.message, "start web.service: it is masked");
-	view.failed = &failure;
+	state.failed.code = BLX_EMASKED;
+	strcpy(state.failed.message, "start web.service: it is masked");
 	when_decided();
 	then(0, BLX_SERVICE_FAILED);
-	cr_assert_str_eq(step.detail, failure.message);
+	cr_assert_str_eq(step.detail, state.failed.message);
 }
 
 Test(agent, a_start_that_a_shutdown_has_canceled_is_no_failure)
 {
 	given(BLX_UNIT_INACTIVE);
-	failure.code = BLX_ECANCELED;
-	view.failed = &failure;
-	view.doubts_failure = true;
+	state.failed.code = BLX_ECANCELED;
+	state.failed_ns = NOW;
 	when_decided();
 	then(0, 0);
-	view.doubts_failure = false;
+	state.failed_ns = 0;
 	view.shuts_down = true;
 	when_decided();
 	then(0, 0);
@@ -219,7 +215,7 @@ Test(agent, an_evicted_host_reports_that_its_unit_is_not_ready)
 {
 	given(BLX_UNIT_INACTIVE);
 	wish.seen = BLX_SERVICE_RUNNING;
-	view.licensed = false;
+	view.lease = BLX__HOST_LEASE_EXPIRED;
 	when_decided();
 	cr_assert_not(step.is_readiness);
 	view.is_evicted = true;
@@ -232,7 +228,7 @@ Test(agent, an_evicted_host_reports_that_its_unit_is_not_ready)
 Test(agent, it_is_not_tried_again_too_soon)
 {
 	given(BLX_UNIT_INACTIVE);
-	view.may_try = false;
+	state.retry_ns = NOW + S;
 	when_decided();
 	then(0, 0);
 }
@@ -244,13 +240,13 @@ Test(agent, what_was_taken_is_stopped_and_that_is_told)
 	when_decided();
 	then(BLX_UNIT_STOP, 0);
 	status.active = BLX_UNIT_DEACTIVATING;
-	view.calling = BLX_UNIT_STOP;
+	state.stop.verb = BLX_UNIT_STOP;
 	when_decided();
 	then(0, 0);
 	status.active = BLX_UNIT_INACTIVE;
 	when_decided();
 	then(0, 0); /* the call is under way still */
-	view.calling = 0;
+	state.stop.verb = 0;
 	when_decided();
 	then(0, BLX_SERVICE_STOPPED);
 }
@@ -259,7 +255,8 @@ Test(agent, that_it_has_stopped_is_told_under_a_lease_only)
 {
 	given(BLX_UNIT_INACTIVE);
 	wish.owned = false;
-	view.licensed = false; /* then the gate may not know yet that it is not to run */
+	view.lease =
+		BLX__HOST_LEASE_EXPIRED; /* then the gate may not know yet that it is not to run */
 	when_decided();
 	then(0, 0);
 }
@@ -284,7 +281,8 @@ Test(agent, a_start_by_hand_is_left_to_a_closed_gate_but_not_beyond_it)
 	(void)strcpy(status.sub, "condition");
 	when_decided();
 	then(BLX_UNIT_STOP, 0);
-	view.gate_is_due = true;
+	view.gate = BLX__GATE_IS_CLOSED;
+	state.changed_ns = NOW - S;
 	when_decided();
 	then(0, 0);
 	(void)strcpy(status.sub, "start-pre");
@@ -296,7 +294,7 @@ Test(agent, a_stop_that_did_not_do_it_becomes_a_kill)
 {
 	given(BLX_UNIT_ACTIVE);
 	wish.wanted = BLX_SERVICE_STOPPED;
-	view.stop_failed = true;
+	state.stop_failed = true;
 	when_decided();
 	then(BLX_UNIT_KILL, 0);
 }
@@ -306,10 +304,10 @@ Test(agent, an_overdue_stop_becomes_a_kill_although_the_service_is_back)
 	given(BLX_UNIT_DEACTIVATING);
 	when_decided();
 	then(0, 0);
-	view.stop_failed = true;
+	state.stop_failed = true;
 	when_decided();
 	then(BLX_UNIT_KILL, 0);
-	view.set_up = wish.epoch; /* so another stop has begun since */
+	state.set_up = wish.epoch; /* so another stop has begun since */
 	when_decided();
 	then(0, 0);
 }
@@ -329,7 +327,7 @@ Test(agent, a_start_under_way_gives_way_to_a_stop)
 {
 	given(BLX_UNIT_ACTIVATING);
 	wish.owned = false;
-	view.calling = BLX_UNIT_START;
+	state.start.verb = BLX_UNIT_START;
 	when_decided();
 	then(BLX_UNIT_STOP, 0);
 }
@@ -353,7 +351,7 @@ Test(agent, a_shared_one_that_went_elsewhere_is_stopped_and_that_is_told)
 	wish.shared = true;
 	when_decided();
 	then(BLX_UNIT_STOP, 0); /* this run has started it */
-	view.set_up = 0;
+	state.set_up = 0;
 	when_decided();
 	then(0, 0); /* somebody else has */
 	wish.left = true;
@@ -364,7 +362,7 @@ Test(agent, a_shared_one_that_went_elsewhere_is_stopped_and_that_is_told)
 	when_decided();
 	then(0, 0);
 	cr_assert(step.has_left);
-	view.confirmed = false;
+	view.lease = BLX__HOST_LEASE_AWAITED;
 	when_decided();
 	cr_assert_not(step.has_left, "it may be of long ago that it went");
 }
@@ -462,7 +460,7 @@ Test(agent, what_has_to_stop_is_stopped_first)
 {
 	given(BLX_UNIT_ACTIVE);
 	wish.said_silent = true;
-	view.licensed = false;
+	view.lease = BLX__HOST_LEASE_EXPIRED;
 	when_decided();
 	then(BLX_UNIT_STOP, 0);
 	cr_assert(step.is_note);
@@ -483,7 +481,7 @@ Test(agent, half_of_the_failures_are_forgotten_with_each_while_that_it_runs)
 	wish.failures = 3;
 	when_decided();
 	cr_assert(!step.is_calm);
-	view.calm = true;
+	state.up_ns = 0;
 	when_decided();
 	then(0, 0);
 	cr_assert(step.is_calm);
@@ -497,13 +495,13 @@ Test(agent, a_crash_before_it_was_told_to_run_is_a_failure_too)
 {
 	given(BLX_UNIT_HAS_FAILED);
 	wish.seen = BLX_SERVICE_FAILED;
-	view.ran = true;
+	state.ran = true;
 	(void)strcpy(status.cause, "signal: SEGV");
 	when_decided();
 	then(0, BLX_SERVICE_FAILED);
 	cr_assert(step.is_failure);
 	cr_assert_str_eq(step.detail, "failed: signal: SEGV");
-	view.ran = false;
+	state.ran = false;
 	when_decided();
 	then(BLX_UNIT_START, 0);
 }
@@ -516,10 +514,10 @@ Test(agent, a_kill_while_the_member_was_down_may_be_that_of_the_guard)
 	when_decided();
 	then(0, BLX_SERVICE_STOPPED);
 	cr_assert(!step.is_failure && strstr(step.detail, "lease") != NULL);
-	view.ran = true;
+	state.ran = true;
 	when_decided();
 	cr_assert(step.is_failure);
-	view.ended_early = true;
+	state.end = BLX__END_BEFORE_LEASE;
 	when_decided();
 	cr_assert(!step.is_failure);
 	(void)strcpy(status.result, "exit-code");
@@ -531,15 +529,15 @@ Test(agent, the_report_of_a_crash_is_corrected_when_systemd_gives_up)
 {
 	given(BLX_UNIT_HAS_FAILED);
 	wish.seen = BLX_SERVICE_FAILED;
-	view.said_restarts = true;
-	view.may_try = false;
+	state.said_restarts = true;
+	state.retry_ns = NOW + S;
 	(void)strcpy(status.cause, "exit-code: exit status 1");
 	when_decided();
 	then(0, 0);
 	cr_assert(step.is_note && !step.is_failure && !step.says_restarts);
 	cr_assert_str_eq(step.detail,
 		"failed: exit-code: exit status 1; systemd has given up restarting it");
-	view.may_try = true;
+	state.retry_ns = 0;
 	when_decided();
 	then(BLX_UNIT_START, 0);
 }
@@ -547,7 +545,7 @@ Test(agent, the_report_of_a_crash_is_corrected_when_systemd_gives_up)
 Test(agent, one_that_ended_by_itself_or_was_unloaded_has_failed)
 {
 	given(BLX_UNIT_INACTIVE);
-	view.ran = true;
+	state.ran = true;
 	wish.seen = BLX_SERVICE_RUNNING;
 	status.ended = 1;
 	(void)strcpy(status.cause, "exit status 0");
@@ -570,7 +568,7 @@ Test(agent, one_that_failed_before_is_told_to_run_when_it_has_been_up_for_a_whil
 	given(BLX_UNIT_ACTIVE);
 	wish.failures = 3;
 	wish.seen = BLX_SERVICE_FAILED;
-	view.proven = false;
+	state.up_ns = NOW;
 	when_decided();
 	then(0, 0);
 	cr_assert_eq(blx__agent_proof_ns(&wish), (uint64_t)(4 * S));
@@ -613,10 +611,10 @@ Test(agent, a_unit_that_takes_long_to_stop_is_not_ready)
 {
 	given(BLX_UNIT_DEACTIVATING);
 	wish.seen = BLX_SERVICE_RUNNING;
-	view.settled = false;
+	state.changed_ns = NOW;
 	when_decided();
 	cr_assert_not(step.is_readiness, "a quick stop needs only the report of its end");
-	view.settled = true;
+	state.changed_ns = 0;
 	strcpy(status.sub, "parts");
 	strcpy(status.cause, "srv.mount is busy");
 	when_decided();
@@ -634,14 +632,14 @@ Test(agent, a_unit_that_is_restarted_by_hand_is_ready_only_when_it_is_up)
 {
 	given(BLX_UNIT_ACTIVATING);
 	wish.seen = BLX_SERVICE_RUNNING;
-	view.set_up = 3;
+	state.set_up = 3;
 	when_decided();
 	cr_assert(step.is_readiness);
 	cr_assert_str_eq(step.detail, "its unit is not active");
 
 	wish.readiness = BLX_READINESS_NOT_READY;
 	wish.said_unready = true;
-	view.settled = false;
+	state.changed_ns = NOW;
 	when_decided();
 	cr_assert_not(step.is_readiness, "a further change does not make it ready");
 	status.active = BLX_UNIT_ACTIVE;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The outcome of an installed unit's run, when the guard may have stopped it. */
 #include "workload/host/decide/guard_time.h"
-#include "workload/host/decide/run.h"
+#include "workload/host/decide/lifecycle.h"
 
 #include "core/base/time.h"
 #include "support/test.h"
@@ -15,7 +15,7 @@ static struct {
 	uint64_t lease_until_ns;
 	struct blx__guard_time guard;
 	struct blx__agent_wish wish;
-	struct blx__run_memory memory;
+	struct blx__lifecycle state;
 } host;
 
 /* Returns the state that the host reports for the run; 0: none. */
@@ -24,16 +24,15 @@ static int decide(int active)
 	blx_unit_status status = {.load = BLX_UNIT_LOADED, .active = active};
 	struct blx__agent_view view = {.wish = &host.wish,
 		.status = &status,
-		.licensed = true,
-		.confirmed = true,
-		.settled = true,
-		.may_try = true};
+		.lease = BLX__HOST_LEASE_VALID,
+		.times = {.lease_until_ns = host.lease_until_ns,
+			.guard_until_ns = blx__guard_time_until_ns(&host.guard),
+			.suspended_ns = host.suspended_ns}};
+	struct blx__lifecycle_event event = {
+		.kind = BLX__ON_POLL, .now_ns = host.now_ns, .wish = &host.wish, .view = &view};
 	struct blx__agent_step step;
 
-	blx__run_note_lease(&host.memory, &host.wish, host.now_ns, host.lease_until_ns);
-	blx__run_note_guard(&host.memory, &host.wish, host.now_ns + host.suspended_ns,
-		blx__guard_time_until_ns(&host.guard));
-	cr_assert(blx__plan_run(&view, false, &host.memory, &step));
+	blx__lifecycle_step(&host.state, &event, &step);
 	return step.job_state;
 }
 

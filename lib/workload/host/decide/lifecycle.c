@@ -1,0 +1,441 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What each event does to the state. */
+#include "workload/host/decide/lifecycle_poll.h"
+
+#include "core/base/assert.h"
+#include "core/base/time.h"
+#include "workload/host/decide/data_steps.h"
+#include "workload/host/decide/stay_host.h"
+
+#include <string.h>
+
+/* Pause before a stop without effect, or a call that the bus did not accept, is repeated. */
+#define AGAIN_NS (500 * BLX__NS_PER_MS)
+
+/* The same for a part that has refused to stop twice, as a busy mount does. */
+#define BUSY_NS (2 * BLX__NS_PER_S)
+
+/* After a lease has expired, a stop by the guard begins within this time. */
+#define LAPSE_NS            (2 * BLX__NS_PER_S)
+
+#define CAUSE_DOUBLINGS_MAX 10
+
+static bool was_up(const struct blx__lifecycle *state)
+{
+	return state->unit.active == BLX_UNIT_ACTIVE || state->unit.active == BLX_UNIT_RELOADING;
+}
+
+static void doubt_address(struct blx__lifecycle *state)
+{
+	if (state->address == BLX__ADDRESS_ADDED) {
+		state->address = BLX__ADDRESS_IN_DOUBT;
+	}
+}
+
+/* ---- the record and the unit ----------------------------------------------------- */
+
+static void on_record(struct blx__lifecycle *state, const struct blx__lifecycle_event *event)
+{
+	const struct blx__agent_wish *before = event->record.before;
+	const struct blx__agent_wish *wish = event->wish;
+
+	if (wish->epoch != before->epoch) {
+		state->failed.code = 0; /* of a start that was taken back before its report */
+	}
+	/* A start wakes a guest that stays here. It also binds or unbinds a unit that runs. */
+	if ((before->sending && !wish->sending) || before->stays != wish->stays) {
+		state->set_up = 0;
+	}
+	if (event->record.is_first) { /* continue the back-off of an earlier process */
+		state->retry_ns = event->now_ns + blx__agent_left_ns(wish, event->record.time_ns);
+	} else if (wish->epoch != before->epoch || wish->restart > before->restart ||
+		   wish->command != before->command) {
+		/* A new assignment, an operator's restart or a new definition does not wait. */
+		state->retry_ns = 0;
+	}
+}
+
+/* Detects restarts by systemd (Restart=), including one that is still pending. An explicit
+ * start resets systemd's counter to 0, and its answer may come after the crash. So the counter
+ * alone does not show the first pending restart. */
+static void count_runs(struct blx__lifecycle *state, const blx_unit_status *status)
+{
+	bool waits = blx__unit_awaits_restart(status);
+	int64_t runs = 1 + (int64_t)status->restarts + waits;
+
+	if (state->unit.runs > 0 &&
+		(runs > state->unit.runs || (waits && !state->unit.awaits_restart))) {
+		state->crashed = true;
+		memcpy(state->crash, status->cause, sizeof state->crash);
+	}
+	state->unit.runs = runs;
+	state->unit.awaits_restart = waits;
+}
+
+static void on_status(struct blx__lifecycle *state, const blx_unit_status *status, uint64_t now_ns)
+{
+	state->changed_ns = now_ns;
+	if (blx__unit_is_up(status) &&
+		(!was_up(state) || status->main_pid != state->unit.main_pid ||
+			status->restarts != state->unit.restarts)) {
+		state->up_ns = now_ns;
+	}
+	if (status->active == BLX_UNIT_DEACTIVATING &&
+		state->unit.active != BLX_UNIT_DEACTIVATING) {
+		state->stopping_ns = now_ns;
+	}
+	if (status->active != BLX_UNIT_LOST) {
+		count_runs(state, status);
+	}
+	state->ran = state->ran || blx__unit_is_up(status);
+	state->is_tidy = state->is_tidy && blx__unit_is_down(status);
+	state->unit.active = status->active;
+	state->unit.main_pid = status->main_pid;
+	state->unit.restarts = status->restarts;
+}
+
+/* ---- calls ----------------------------------------------------------------------- */
+
+static void on_start_sent(struct blx__lifecycle *state, const struct blx__lifecycle_event *event)
+{
+	const struct blx__agent_wish *wish = event->wish;
+	bool only_binds = event->sent.verb == BLX_UNIT_START && was_up(state);
+
+	PRE(state->start.verb == 0 && state->stop.verb == 0);
+	PRE(blx__agent_wish_is_to_run(wish));
+
+	state->start.verb = event->sent.verb;
+	state->start.epoch = wish->epoch;
+	state->start.restart = only_binds ? wish->restarted : wish->restart;
+	state->start.stays = wish->stays;
+	state->end = BLX__END_OWN;
+	state->stop_failed = state->stop_failed && was_up(state); /* a new run gets a clean stop */
+	state->address = event->sent.has_address ? BLX__ADDRESS_ADDED : BLX__ADDRESS_NONE;
+	state->revivals = wish->stays && !event->sent.is_covered ? state->revivals + 1 : 0;
+	if (state->revivals > 0) { /* no report counts these failures */
+		state->retry_ns = event->now_ns + blx__agent_backoff_ns(state->revivals);
+	}
+	state->job.claims = 0; /* a run is started once */
+}
+
+/* The gate refuses a start without a lease, and the guard ends one that is in flight. A job's run
+ * is not started again, so it needs the error. No start follows a refusal of the data either. */
+static bool has_lacked_lease(
+	const struct blx__lifecycle *state, const struct blx__lifecycle_event *event)
+{
+	return !event->wish->shared && !state->start.stays &&
+	       event->wish->job_state == BLX__JOB_NONE &&
+	       event->done.error->code != BLX__DATA_REFUSED &&
+	       (event->now_ns < state->lapse_until_ns || !event->done.has_lease);
+}
+
+/* Returns false if nobody waits for the start any more, or if this host has canceled it. */
+static bool is_error_relevant(
+	const struct blx__lifecycle *state, const struct blx__lifecycle_event *event)
+{
+	return blx__agent_wish_is_to_run(event->wish) && state->start.epoch == event->wish->epoch &&
+	       (event->done.error->code != BLX_ECANCELED ||
+		       (state->stop.verb == 0 && event->done.is_covered));
+}
+
+static void on_start_done(struct blx__lifecycle *state, const struct blx__lifecycle_event *event,
+	struct blx__agent_step *effects)
+{
+	const blx_error *error = event->done.error;
+
+	PRE(state->start.verb != 0);
+
+	if (error->code == 0) {
+		state->set_up = state->start.stays == event->wish->stays ? state->start.epoch : 0;
+		state->restarted = state->start.restart;
+		state->failed.code = 0;
+		state->crashed = false;
+		state->unit.awaits_restart = false;
+		state->ran = true; /* it may have ended already */
+	} else {
+		doubt_address(state);
+		effects->logs_error = is_error_relevant(state, event);
+	}
+	/* Neither a lost bus nor a lost lease is a failure of the unit. */
+	if (effects->logs_error &&
+		(error->code == BLX_ECONNECT || has_lacked_lease(state, event))) {
+		state->retry_ns = event->now_ns + AGAIN_NS;
+	} else if (effects->logs_error) {
+		state->retry_ns = event->now_ns + blx__agent_backoff_ns(event->wish->failures + 1);
+		state->failed = *error;
+		state->failed_ns = event->now_ns;
+		state->up_ns = event->now_ns; /* the uptime of an old process must not hide that */
+	}
+	state->start.verb = 0;
+}
+
+static void on_stop_sent(struct blx__lifecycle *state, const struct blx__lifecycle_event *event)
+{
+	PRE(state->stop.verb == 0);
+
+	state->stop.verb = event->sent.verb;
+	state->stop.is_racing = state->start.verb != 0 || event->sent.is_receiving;
+	state->stopping_ns = event->now_ns;
+	if (event->wish->job_state == BLX__JOB_CLAIMED && state->job.claims == 0) {
+		state->job.is_stop_sent = true;
+	}
+}
+
+static void on_stop_done(struct blx__lifecycle *state, const struct blx__lifecycle_event *event,
+	struct blx__agent_step *effects)
+{
+	int code = event->done.error->code;
+	bool is_part_busy = state->stop_failed && code == BLX_EFAILED && event->done.has_parts;
+
+	PRE(state->stop.verb != 0);
+
+	state->stop_failed = code != 0 && code != BLX_ECONNECT;
+	state->is_tidy = code == 0 && state->stop.verb == BLX_UNIT_STOP && !state->stop.is_racing;
+	/* The service may have come back to this host meanwhile. This end is no failure then. */
+	state->ran = state->ran && (code != 0 || event->wish->seen == BLX_SERVICE_RUNNING);
+	state->stop_again_ns = event->now_ns + (is_part_busy ? BUSY_NS : AGAIN_NS);
+	state->stop.verb = 0;
+	effects->logs_error = code != 0 && code != BLX_ECANCELED;
+}
+
+/* ---- reports --------------------------------------------------------------------- */
+
+/* BLX_EDEPENDENCY: a secret, a file or another unit was missing. After a refused restart the old
+ * process runs on, and must not hide the failure. */
+static bool is_refusal(const struct blx__lifecycle *state, const struct blx__lifecycle_event *event)
+{
+	return !(state->set_up == event->wish->epoch && was_up(state)) &&
+	       (state->failed.code == BLX_EPERM || state->failed.code == BLX_EDEPENDENCY ||
+		       event->report.refusal == BLX_EPERM);
+}
+
+static void on_report_sent(struct blx__lifecycle *state, const struct blx__lifecycle_event *event)
+{
+	const struct blx__agent_step *step = event->report.step;
+
+	state->report.seen = step->seen;
+	state->report.job_state = step->job_state;
+	state->report.says_restarts = blx__agent_step_reports(step) && !step->is_readiness
+					      ? step->says_restarts
+					      : state->said_restarts;
+	state->job.claims += step->job_state == BLX__JOB_CLAIMED;
+	state->has_old_refusal = state->has_old_refusal && step->seen == BLX_SERVICE_UNKNOWN;
+	if (step->is_failure) {
+		state->was_refused = is_refusal(state, event);
+		state->retry_ns = event->now_ns + blx__agent_backoff_ns(event->report.failures);
+	}
+	if (step->is_calm) {
+		state->up_ns = event->now_ns;
+	}
+}
+
+/* After another error than a conflict, the report may have been applied. */
+static void on_report_done(struct blx__lifecycle *state, const struct blx__lifecycle_event *event)
+{
+	int code = event->done.error->code;
+	int seen = state->report.seen;
+
+	if (code == BLX_ECONFLICT && state->report.job_state == BLX__JOB_CLAIMED &&
+		state->job.claims > 0) {
+		state->job.claims--;
+	}
+	if (code != 0) {
+		return;
+	}
+	state->said_restarts = state->report.says_restarts;
+	if (seen == BLX_SERVICE_FAILED) {
+		state->failed.code = 0;
+		state->crashed = false;
+	}
+	if (seen == BLX_SERVICE_FAILED || seen == BLX_SERVICE_STOPPED) {
+		state->ran = event->done.is_up;
+	}
+}
+
+/* ---- a poll ---------------------------------------------------------------------- */
+
+/* A lost lease is no failure of the unit, however the unit has ended. */
+static void note_end(struct blx__lifecycle *state, const struct blx__lifecycle_event *event)
+{
+	const struct blx__agent_view *view = event->view;
+	bool may_be_fenced = event->now_ns < state->lapse_until_ns;
+
+	if (blx__agent_has_stopped(event->wish, view->status)) {
+		state->ran = false;
+		state->set_up = 0;
+	}
+	if (state->ran && !event->wish->shared && !view->is_unbound && !was_up(state)) {
+		if (may_be_fenced || (view->lease != BLX__HOST_LEASE_VALID &&
+					     view->lease != BLX__HOST_LEASE_AWAITED)) {
+			state->end = BLX__END_LEASE_LOST;
+		} else if (view->lease == BLX__HOST_LEASE_AWAITED && state->end == BLX__END_OWN) {
+			state->end = BLX__END_BEFORE_LEASE;
+		}
+	} else if (was_up(state) && view->lease == BLX__HOST_LEASE_VALID && !may_be_fenced) {
+		state->end = BLX__END_OWN; /* systemd has started it again */
+	}
+	state->crashed = state->crashed && state->end != BLX__END_LEASE_LOST;
+}
+
+static void note_cause(struct blx__lifecycle *state, const struct blx__lifecycle_event *event)
+{
+	if (event->wish->readiness != BLX_READINESS_NOT_READY) {
+		state->causes = 0;
+	} else if (state->causes == 0 || state->cause_sum != event->wish->cause_sum) {
+		state->cause_sum = event->wish->cause_sum;
+		state->cause_ns = event->now_ns;
+		state->causes += state->causes < CAUSE_DOUBLINGS_MAX;
+	}
+}
+
+/* A unit with an invalid name, or one that belongs to another service, counts as down. Any other
+ * refused unit counts as down only if it is, or another host would start a second instance. */
+static void take_status(struct blx__poll *poll)
+{
+	static const blx_unit_status inactive = {
+		.size = sizeof inactive, .active = BLX_UNIT_INACTIVE};
+	const struct blx__agent_wish *wish = poll->view->wish;
+	const blx_unit_status *status = poll->view->status;
+	const blx_error *refusal = poll->view->refusal;
+	bool awaits_answer = wish->seen != BLX_SERVICE_FAILED || wish->restart > wish->restarted ||
+			     poll->state->has_old_refusal;
+
+	if (refusal != NULL && (refusal->code == BLX_EINVAL || refusal->code == BLX_ECONFLICT)) {
+		status = &inactive;
+	}
+	poll->status = status != NULL && status->active != BLX_UNIT_LOST ? status : NULL;
+	if (refusal == NULL) {
+		poll->failed = poll->state->failed.code != 0 ? &poll->state->failed : NULL;
+	} else if (awaits_answer && blx__unit_is_inactive(status)) {
+		poll->failed = refusal;
+	}
+}
+
+/* These hold whatever the table says. */
+static void check_effects(const struct blx__poll *poll, const struct blx__agent_step *effects)
+{
+	if (effects->verb == BLX_UNIT_START || effects->verb == BLX_UNIT_RESTART) {
+		POST(blx__agent_wish_is_to_run(poll->wish) && !blx__poll_is_calling(poll));
+		/* Never two instances. */
+		POST(poll->wish->shared || poll->view->lease == BLX__HOST_LEASE_VALID ||
+			(poll->wish->stays && poll->view->is_unbound));
+	}
+	if (effects->verb != 0) {
+		POST(effects->seen == BLX_SERVICE_UNKNOWN); /* one step at a time */
+		POST(poll->view->refusal == NULL && poll->state->stop.verb == 0);
+	}
+	if (effects->action == BLX__DO_REPORT_STOPPED) { /* another host may then start it */
+		POST(poll->view->lease == BLX__HOST_LEASE_VALID && !blx__poll_is_calling(poll));
+		POST(blx__unit_is_down(poll->status));
+	}
+}
+
+static void on_poll(struct blx__lifecycle *state, const struct blx__lifecycle_event *event,
+	struct blx__agent_step *effects)
+{
+	const struct blx__agent_view *view = event->view;
+	struct blx__poll poll = {
+		.state = state, .view = view, .wish = event->wish, .now_ns = event->now_ns};
+	const struct blx__transition *row;
+	struct blx__agent_wish wish;
+
+	PRE(view->wish == event->wish);
+
+	note_end(state, event);
+	note_cause(state, event);
+	if (view->rests || view->defers_restart) {
+		wish = *event->wish;
+		wish.wanted = view->rests ? BLX_SERVICE_STOPPED : wish.wanted;
+		wish.restart = view->defers_restart ? wish.restarted : wish.restart;
+		poll.wish = &wish;
+	}
+	take_status(&poll);
+	poll.conditions = blx__poll_conditions(&poll);
+	if (poll.wish->job_state != BLX__JOB_NONE) {
+		poll.conditions |= blx__run_observe(&poll, &state->job);
+	}
+	poll.situation = blx__poll_situation(&poll);
+	state->phase = poll.situation.phase;
+	row = blx__transition_of(&poll.situation);
+	INVARIANT(row->action != BLX__DO_IMPOSSIBLE);
+	effects->row = row;
+	blx__poll_effects(&poll,
+		(row->conditions & ~poll.conditions) == 0 ? row->action : BLX__DO_WAIT, effects);
+	effects->waiver = blx__stay_waiver_of(&poll);
+	check_effects(&poll, effects);
+}
+
+/* ---- the step -------------------------------------------------------------------- */
+
+static void on_notice(struct blx__lifecycle *state, const struct blx__lifecycle_event *event)
+{
+	switch (event->kind) {
+	case BLX__ON_GATE_CLOSED:
+		doubt_address(state);
+		break;
+	case BLX__ON_LEASE_EXPIRED:
+		if (!event->wish->shared && (state->ran || state->start.verb != 0)) {
+			state->lapse_until_ns = event->now_ns + LAPSE_NS;
+		}
+		break;
+	case BLX__ON_CAUSE_GONE:
+		state->retry_ns = 0;
+		break;
+	case BLX__ON_REFUSAL_STALE:
+		state->has_old_refusal = true;
+		break;
+	case BLX__ON_SETUP_STALE:
+		state->set_up = 0;
+		break;
+	case BLX__ON_UNIT_REPLACED:
+		state->unit.runs = 0;
+		state->ran = false;
+		state->crashed = false;
+		break;
+	case BLX__ON_DRIVER_STARTS:
+		state->is_tidy = false;
+		break;
+	case BLX__ON_DRIVER_SETTLES:
+		state->crashed = false;
+		break;
+	default:
+		IMPOSSIBLE("an event with data");
+	}
+}
+
+void blx__lifecycle_step(struct blx__lifecycle *state, const struct blx__lifecycle_event *event,
+	struct blx__agent_step *ret_effects)
+{
+	*ret_effects = (struct blx__agent_step){.action = BLX__DO_WAIT};
+	switch (event->kind) {
+	case BLX__ON_POLL:
+		on_poll(state, event, ret_effects);
+		break;
+	case BLX__ON_RECORD:
+		on_record(state, event);
+		break;
+	case BLX__ON_STATUS:
+		on_status(state, event->status, event->now_ns);
+		break;
+	case BLX__ON_START_SENT:
+		on_start_sent(state, event);
+		break;
+	case BLX__ON_START_DONE:
+		on_start_done(state, event, ret_effects);
+		break;
+	case BLX__ON_STOP_SENT:
+		on_stop_sent(state, event);
+		break;
+	case BLX__ON_STOP_DONE:
+		on_stop_done(state, event, ret_effects);
+		break;
+	case BLX__ON_REPORT_SENT:
+		on_report_sent(state, event);
+		break;
+	case BLX__ON_REPORT_DONE:
+		on_report_done(state, event);
+		break;
+	default:
+		on_notice(state, event);
+	}
+}

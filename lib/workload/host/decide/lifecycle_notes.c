@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a host writes beside a service's state: reasons for those who wait, and the readiness. */
+#include "workload/host/decide/lifecycle_poll.h"
+
+#include "core/base/time.h"
+#include "store/record/service/unit_lack.h"
+#include "store/record/table/names.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* ---- reasons --------------------------------------------------------------------- */
+
+/* Corrects the report of a crash after systemd has given the unit up, mostly at its start limit.
+ * That failure is counted already. Its cause may be known only now, because each restart clears
+ * it. */
+static void note_given_up(const struct blx__poll *poll, struct blx__agent_step *step)
+{
+	enum blx__goal goal = poll->situation.goal;
+
+	if ((goal == BLX__GOAL_RUN || goal == BLX__GOAL_RESTART || goal == BLX__GOAL_MAINTAIN) &&
+		poll->situation.phase == BLX__UNIT_IS_DOWN && poll->failed == NULL &&
+		step->action == BLX__DO_WAIT && poll->state->said_restarts &&
+		poll->view->refusal == NULL && blx__poll_holds(poll, BLX__IF_SETTLED) &&
+		poll->status->active == BLX_UNIT_HAS_FAILED) {
+		step->is_note = true;
+		step->reason = BLX_REASON_UNIT_FAILED;
+		(void)snprintf(step->detail, sizeof step->detail,
+			"failed: %.200s; systemd has given up restarting it",
+			blx__unit_cause_of(poll->status));
+	}
+}
+
+/* Says which part holds up the stop. It goes with a further try, which limits its rate. */
+static void note_stuck_part(const struct blx__poll *poll, struct blx__agent_step *step)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+
+	if (step->verb == BLX_UNIT_KILL && poll->view->lease == BLX__HOST_LEASE_VALID &&
+		wish->here && !wish->said_lost && strcmp(poll->status->sub, BLX__SUB_PARTS) == 0) {
+		(void)snprintf(
+			step->detail, sizeof step->detail, "cannot stop: %s", poll->status->cause);
+		step->reason = BLX_REASON_STOP_FAILED;
+		step->is_note = blx__agent_cause_sum(step->detail) != wish->cause_sum;
+	}
+}
+
+/* Reports that the service manager does not answer, so that a waiting operator can read why. */
+static void note_silence(const struct blx__poll *poll, struct blx__agent_step *step)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+	bool known = poll->status != NULL;
+	bool has_ended = wish->seen == BLX_SERVICE_STOPPED || wish->seen == BLX_SERVICE_FAILED;
+	bool waits;
+
+	/* The record is already right, or another host reports this service. */
+	if (wish->said_silent != known || !(wish->owned || wish->here)) {
+		return;
+	}
+	waits = blx__agent_wish_is_to_run(wish) || (wish->here && !has_ended);
+	/* The leader would put its own reason back at once, and both would write without end. */
+	step->is_note = known || (poll->view->silent && waits && !wish->said_lost);
+	step->reason = known ? BLX_REASON_NONE : BLX_REASON_MANAGER_SILENT;
+	(void)snprintf(step->detail, sizeof step->detail, "%s", known ? "" : BLX__AGENT_SILENT);
+}
+
+/* ---- readiness ------------------------------------------------------------------- */
+
+/* A cause may differ at each probe, so the pause between two reports of it doubles. */
+static bool is_new_cause(const struct blx__poll *poll, const char *cause)
+{
+	const struct blx__lifecycle *state = poll->state;
+
+	return state->causes > 0 &&
+	       poll->now_ns - state->cause_ns >= (uint64_t)BLX__NS_PER_S << state->causes &&
+	       cause != NULL && cause[0] != '\0' &&
+	       blx__agent_cause_sum(cause) != poll->wish->cause_sum;
+}
+
+/* Adds the readiness to a report of Running, or reports a change of it or of its cause. */
+static void note_readiness(const struct blx__poll *poll, int readiness, const char *unready,
+	struct blx__agent_step *step)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+	const char *paused = poll->view->paused;
+	bool is_unready = paused == NULL && readiness == BLX_READINESS_NOT_READY;
+	const char *cause = is_unready ? unready : paused;
+
+	readiness = paused != NULL ? BLX_READINESS_NOT_READY : readiness;
+	if (step->seen == BLX_SERVICE_UNKNOWN) {
+		step->is_readiness =
+			wish->seen == BLX_SERVICE_RUNNING && !step->is_note && !step->is_calm &&
+			(readiness != wish->readiness || is_unready != wish->said_unready ||
+				(paused != NULL) != wish->said_paused ||
+				is_new_cause(poll, cause) ||
+				!blx__reach_is_same(poll->view->reach, wish->reach));
+	}
+	if (step->seen != BLX_SERVICE_RUNNING && !step->is_readiness) {
+		return;
+	}
+	if (is_unready && (cause == NULL || cause[0] == '\0')) {
+		cause = "it is not ready";
+	}
+	step->reach = poll->view->reach;
+	step->readiness = readiness;
+	step->reason = paused != NULL ? BLX_REASON_GUEST_PAUSED
+		       : is_unready   ? BLX_REASON_CHECK_FAILED
+				      : BLX_REASON_NONE;
+	(void)snprintf(step->detail, sizeof step->detail, "%s", cause != NULL ? cause : "");
+}
+
+/* The record says Running until the unit is down, which a slow stop or a busy part may delay for
+ * long. A restart that is due shows in the record already. */
+static bool is_interrupted(const struct blx__poll *poll)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+
+	return !blx__unit_is_up(poll->status) && !wish->vm && wish->job_state == BLX__JOB_NONE &&
+	       wish->restart <= wish->restarted &&
+	       (blx__poll_holds(poll, BLX__IF_SETTLED) || wish->said_unready);
+}
+
+static void note_interruption(const struct blx__poll *poll, struct blx__agent_step *step)
+{
+	const blx_unit_status *status = poll->status;
+	bool has_cause = strcmp(status->sub, BLX__SUB_PARTS) == 0 && status->cause[0] != '\0';
+	char text[BLX__DETAIL_MAX];
+
+	(void)snprintf(text, sizeof text, "its unit is %s%s%.200s",
+		status->active == BLX_UNIT_DEACTIVATING ? "stopping" : "not active",
+		has_cause ? ": " : "", has_cause ? status->cause : "");
+	blx__text_cut_whole(text);
+	note_readiness(poll, BLX_READINESS_NOT_READY, text, step);
+}
+
+/* An evicted host loses its lease, but still writes. If the eviction ends before the failover, a
+ * record that says only Running would read as ready. */
+static bool is_stopped_by_eviction(const struct blx__poll *poll)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+
+	return poll->view->is_evicted && blx__agent_wish_is_to_run(wish) && is_interrupted(poll) &&
+	       !wish->stays && !wish->said_lost;
+}
+
+/* ---- all notes ------------------------------------------------------------------- */
+
+void blx__poll_add_notes(const struct blx__poll *poll, struct blx__agent_step *effects)
+{
+	enum blx__goal goal = poll->situation.goal;
+	enum blx__permission permission = poll->situation.permission;
+	bool may_run = permission == BLX__PERMISSION_FULL || permission == BLX__PERMISSION_KEEP;
+	bool runs = may_run && blx__agent_wish_is_to_run(poll->wish);
+
+	if (goal == BLX__GOAL_PAUSE || goal == BLX__GOAL_REPLACE || goal == BLX__GOAL_CONCLUDE) {
+		return;
+	}
+	if (poll->status == NULL) {
+		note_silence(poll, effects);
+		return;
+	}
+	if ((runs && poll->wish->job_state != BLX__JOB_NONE) ||
+		(may_run && goal == BLX__GOAL_RECEIVE)) {
+		return;
+	}
+	(runs ? note_given_up : note_stuck_part)(poll, effects);
+	if (effects->seen == BLX_SERVICE_UNKNOWN && !effects->is_calm) {
+		note_silence(poll, effects);
+	}
+	if (runs ? is_interrupted(poll) : is_stopped_by_eviction(poll)) {
+		note_interruption(poll, effects);
+	} else if (runs) {
+		note_readiness(poll, poll->view->readiness, poll->view->unready, effects);
+	}
+}

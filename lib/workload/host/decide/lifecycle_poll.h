@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the files of the state machine share during one poll. */
+#ifndef BLX_HOST_DECIDE_LIFECYCLE_POLL_H
+#define BLX_HOST_DECIDE_LIFECYCLE_POLL_H
+
+#include "workload/host/decide/lifecycle.h"
+
+/* All pointers are borrowed. */
+struct blx__poll {
+	const struct blx__lifecycle *state;
+	const struct blx__agent_view *view;
+	/* The view's wish, but a workload that rests is to stop, and a restart that waits for the
+	 * leader is not requested. */
+	const struct blx__agent_wish *wish;
+	const blx_unit_status *status; /* NULL: unknown. Never BLX_UNIT_LOST */
+	const blx_error *failed;       /* of a start, or the refusal, to report; NULL: none */
+	uint64_t now_ns;
+	uint32_t conditions; /* those that hold, as in struct blx__transition */
+	struct blx__situation situation;
+};
+
+static inline bool blx__poll_holds(const struct blx__poll *poll, enum blx__condition condition)
+{
+	return (poll->conditions >> condition & 1) != 0;
+}
+
+static inline bool blx__poll_is_calling(const struct blx__poll *poll)
+{
+	return poll->state->start.verb != 0 || poll->state->stop.verb != 0 ||
+	       poll->view->driver_starts;
+}
+
+static inline bool blx__poll_is_set_up(const struct blx__poll *poll)
+{
+	return poll->state->set_up == poll->wish->epoch;
+}
+
+/* A unit that the host refuses has not run for the service, whatever its status says. */
+static inline bool blx__poll_has_run(const struct blx__poll *poll)
+{
+	return poll->state->ran && poll->view->refusal == NULL;
+}
+
+/* ---- lifecycle_situation.c ---- */
+
+/* Returns the conditions that hold, but those about a job. */
+uint32_t blx__poll_conditions(const struct blx__poll *poll);
+/* Needs poll->conditions. */
+struct blx__situation blx__poll_situation(const struct blx__poll *poll);
+
+/* ---- lifecycle_effects.c ---- */
+
+/* Turns the action into a call or a report, and adds what the record lacks besides. */
+void blx__poll_effects(
+	const struct blx__poll *poll, enum blx__action action, struct blx__agent_step *effects);
+
+/* ---- lifecycle_notes.c ---- */
+
+/* Adds a reason, a detail or a change of readiness. That starts and stops nothing. */
+void blx__poll_add_notes(const struct blx__poll *poll, struct blx__agent_step *effects);
+
+#endif

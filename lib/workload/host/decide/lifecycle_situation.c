@@ -1,0 +1,368 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The definitions of the enums of lifecycle_table.h. They name facts, and decide nothing. */
+#include "workload/host/decide/lifecycle_poll.h"
+
+#include "core/base/assert.h"
+#include "core/base/time.h"
+#include "workload/host/decide/stay_host.h"
+
+#include <string.h>
+
+/* A unit that restarts by itself looks stopped for a moment. */
+#define SETTLE_NS (300 * BLX__NS_PER_MS)
+
+#define GATE_NS   (5 * BLX__NS_PER_S)
+
+/* systemd cancels and refuses starts before the watch of its shutdown tells why. The report of such
+ * a failure waits this long, which is no longer than the pause before the next start. */
+#define DOUBT_NS BLX__NS_PER_S
+
+/* In a restart, a unit may rely on its own TimeoutStopSec=. It gets at least twice systemd's
+ * default, which covers the stop and ExecStopPost=. */
+#define HUNG_MIN_MS 180000
+
+/* An upgrade of a unit's package may take its file away for a moment. */
+#define UNLOADABLE_FAILURES 3
+
+static bool is_restart_due(const struct blx__poll *poll)
+{
+	return poll->wish->restart > poll->wish->restarted &&
+	       poll->wish->restart > poll->state->restarted;
+}
+
+/* ---- conditions ------------------------------------------------------------------ */
+
+static bool is_proven(const struct blx__poll *poll)
+{
+	const struct blx__lifecycle *state = poll->state;
+
+	return poll->view->health != BLX__CHECK_PENDING &&
+	       ((state->was_refused && !state->crashed) ||
+		       poll->now_ns - state->up_ns >= blx__agent_proof_ns(poll->wish));
+}
+
+static bool is_certain(const struct blx__poll *poll)
+{
+	int code = poll->state->failed.code;
+
+	return (code != BLX_ECANCELED && code != BLX_ECONFLICT && code != BLX_EBUSY) ||
+	       poll->now_ns - poll->state->failed_ns >= DOUBT_NS;
+}
+
+static uint32_t bit_if(enum blx__condition condition, bool holds)
+{
+	return (uint32_t)holds << condition;
+}
+
+uint32_t blx__poll_conditions(const struct blx__poll *poll)
+{
+	const struct blx__lifecycle *state = poll->state;
+	const struct blx__agent_view *view = poll->view;
+	uint64_t now_ns = poll->now_ns;
+	uint64_t unchanged_ns = now_ns - state->changed_ns;
+	bool is_allowed = view->refusal == NULL;
+
+	return bit_if(BLX__IF_MAY_START,
+		       is_allowed && !view->bars_start && now_ns >= state->retry_ns) |
+	       bit_if(BLX__IF_MAY_STOP, is_allowed && now_ns >= state->stop_again_ns) |
+	       bit_if(BLX__IF_SETTLED, unchanged_ns >= SETTLE_NS) |
+	       bit_if(BLX__IF_CERTAIN, is_certain(poll)) | bit_if(BLX__IF_PROVEN, is_proven(poll)) |
+	       bit_if(BLX__IF_STABLE,
+		       poll->wish->failures > 0 && now_ns - state->up_ns >= BLX__AGENT_CALM_NS) |
+	       bit_if(BLX__IF_GATE_OVER,
+		       unchanged_ns >= (view->gate == BLX__GATE_IS_CLOSED ? GATE_NS : SETTLE_NS)) |
+	       bit_if(BLX__IF_RESIDUE, view->residue == BLX__RESIDUE_UNITS) |
+	       bit_if(BLX__IF_WRITTEN, !view->is_reporting);
+}
+
+/* ---- the goal -------------------------------------------------------------------- */
+
+/* A shared service needs no lease. If the leader has taken it for the lack of one, this instance
+ * may be the only one that answers. */
+static bool awaits_replacement(const struct blx__poll *poll)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+
+	return poll->view->lacks_lease && poll->view->lease != BLX__HOST_LEASE_STANDBY &&
+	       wish->shared && wish->wanted == BLX_SERVICE_RUNNING && !wish->is_ready && wish->left;
+}
+
+/* Returns whether the unit of a service that is not to run here is the cluster's to stop. What this
+ * process has started is so, also if the record no longer names this host. */
+static bool is_managed(const struct blx__poll *poll)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+
+	if (wish->owned) {
+		return wish->wanted == BLX_SERVICE_STOPPED;
+	}
+	if (poll->view->inherited) {
+		return true;
+	}
+	return (wish->epoch > 0 || wish->wants_gates) && !awaits_replacement(poll) &&
+	       (!wish->shared || wish->here || wish->left || poll->state->set_up != 0);
+}
+
+static enum blx__goal goal_of_job(const struct blx__poll *poll)
+{
+	switch (poll->wish->job_state) {
+	case BLX__JOB_PENDING:
+		return BLX__GOAL_CLAIM;
+	case BLX__JOB_CLAIMED:
+		return poll->state->job.claims > 0 ? BLX__GOAL_LAUNCH : BLX__GOAL_WATCH;
+	default:
+		return BLX__GOAL_DEFER;
+	}
+}
+
+/* A restart with another stop timeout waits for the leader, which acts only after a migration. The
+ * migration must not wait for that restart. */
+static enum blx__goal goal_of_service(const struct blx__poll *poll)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+
+	if (wish->sending) {
+		return BLX__GOAL_SEND;
+	}
+	if (poll->view->defers_restart && !wish->migrating) {
+		return BLX__GOAL_DEFER;
+	}
+	if (is_restart_due(poll)) {
+		return BLX__GOAL_RESTART;
+	}
+	return wish->is_suspended && wish->seen != BLX_SERVICE_UNKNOWN ? BLX__GOAL_MAINTAIN
+								       : BLX__GOAL_RUN;
+}
+
+static enum blx__goal goal_of(const struct blx__poll *poll)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+	bool is_to_run = blx__agent_wish_is_to_run(wish);
+
+	if (poll->view->has_former_unit && blx__agent_wish_is_to_run(poll->view->wish)) {
+		return BLX__GOAL_REPLACE;
+	}
+	if (wish->job_state == BLX__JOB_CLAIMED && poll->state->job.outcome != 0 && wish->here &&
+		poll->view->lease == BLX__HOST_LEASE_VALID) {
+		return BLX__GOAL_CONCLUDE;
+	}
+	if (is_to_run ? poll->view->shuts_down : wish->owned && wish->epoch == 0) {
+		return BLX__GOAL_PAUSE;
+	}
+	if (is_to_run) {
+		return wish->job_state != BLX__JOB_NONE ? goal_of_job(poll) : goal_of_service(poll);
+	}
+	if (wish->receiving) {
+		return BLX__GOAL_RECEIVE;
+	}
+	return is_managed(poll) ? BLX__GOAL_STOP : BLX__GOAL_IGNORE;
+}
+
+/* ---- the permission ------------------------------------------------------------------ */
+
+static enum blx__permission permission_of(const struct blx__poll *poll)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+	enum blx__host_lease lease = poll->view->lease;
+
+	if (lease == BLX__HOST_LEASE_VALID) {
+		return BLX__PERMISSION_FULL;
+	}
+	if (wish->shared && blx__agent_wish_is_to_run(wish)) {
+		return lease == BLX__HOST_LEASE_EXPIRED && wish->job_state == BLX__JOB_NONE
+			       ? BLX__PERMISSION_FULL
+			       : BLX__PERMISSION_KEEP;
+	}
+	if (blx__stay_keeps_unit(poll)) {
+		return blx__stay_allows_start(poll) ? BLX__PERMISSION_WAIVED : BLX__PERMISSION_NONE;
+	}
+	/* However old a record is that says so, that run of the service is over. */
+	if (wish->owned && wish->wanted == BLX_SERVICE_STOPPED) {
+		return BLX__PERMISSION_STOP;
+	}
+	return lease == BLX__HOST_LEASE_AWAITED ? BLX__PERMISSION_NONE : BLX__PERMISSION_STOP;
+}
+
+/* ---- the phase ------------------------------------------------------------------- */
+
+static enum blx__unit_phase phase_of_down(const struct blx__poll *poll)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+
+	if (!blx__agent_wish_is_to_run(wish)) {
+		return poll->view->residue == BLX__RESIDUE_DATA && poll->view->refusal == NULL
+			       ? BLX__UNIT_IS_UNSYNCED
+			       : BLX__UNIT_IS_DOWN;
+	}
+	return wish->seen == BLX_SERVICE_RUNNING || (blx__poll_has_run(poll) && !wish->sending)
+		       ? BLX__UNIT_IS_ENDED
+		       : BLX__UNIT_IS_DOWN;
+}
+
+/* A unit runs on when its file is removed, masked or broken. */
+static bool is_unloadable(const struct blx__poll *poll)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+	int load = poll->status->load;
+
+	return (load == BLX_UNIT_NOT_FOUND || load == BLX_UNIT_MASKED || load == BLX_UNIT_BAD) &&
+	       !wish->transient && !wish->vm && wish->seen == BLX_SERVICE_FAILED &&
+	       wish->failures >= UNLOADABLE_FAILURES;
+}
+
+static enum blx__unit_phase phase_of_up(const struct blx__poll *poll)
+{
+	enum blx__check_verdict health = poll->view->health;
+
+	if (!blx__poll_is_set_up(poll)) {
+		return is_unloadable(poll) ? BLX__UNIT_IS_UNLOADABLE : BLX__UNIT_IS_FOUND;
+	}
+	if (poll->state->address == BLX__ADDRESS_IN_DOUBT) {
+		return BLX__UNIT_IS_NO_ADDRESS;
+	}
+	if (poll->wish->is_suspended || !blx__check_has_given_up(health)) {
+		return BLX__UNIT_IS_RUNNING;
+	}
+	return health == BLX__CHECK_GAVE_UP ? BLX__UNIT_IS_FAILING : BLX__UNIT_IS_UNHEALTHY;
+}
+
+/* The gate of an exclusive unit limits its stops. A stop by "systemctl stop" of a service that runs
+ * is left to systemd, until an operator asks for a restart. */
+static bool is_hung(const struct blx__poll *poll)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+	int64_t limit_ms = blx__agent_stop_limit_ms(wish);
+
+	return poll->status->active == BLX_UNIT_DEACTIVATING && wish->shared &&
+	       (poll->state->start.verb == BLX_UNIT_RESTART || is_restart_due(poll) ||
+		       wish->seen == BLX_SERVICE_FAILED) &&
+	       poll->now_ns - poll->state->stopping_ns >=
+		       (uint64_t)((limit_ms > HUNG_MIN_MS ? limit_ms : HUNG_MIN_MS) *
+				  BLX__NS_PER_MS);
+}
+
+/* A copy needs no lease, so its unit outlasts its record and the member of its host. A later copy
+ * may get the same unit, and must not vouch for the process of another template. A unit without a
+ * note counts as the right one: an earlier release or the boot has started it. */
+static bool has_other_template(const struct blx__poll *poll)
+{
+	return poll->view->copy_digest != 0 && poll->wish->copy_digest != 0 &&
+	       poll->view->copy_digest != poll->wish->copy_digest;
+}
+
+/* The service has come back to this host during the stop of its last run. For a shared one, systemd
+ * may wait for ever. So the host sees that stop through, also if it remembers none. */
+static bool is_in_last_stop(const struct blx__poll *poll)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+
+	return poll->status->active == BLX_UNIT_DEACTIVATING && !blx__poll_is_set_up(poll) &&
+	       (poll->state->stop_failed || (wish->shared && wish->seen == BLX_SERVICE_UNKNOWN));
+}
+
+static enum blx__unit_phase phase_in_between(const struct blx__poll *poll)
+{
+	const blx_unit_status *status = poll->status;
+
+	if (blx__unit_awaits_restart(status)) {
+		return BLX__UNIT_IS_RESTART_WAIT;
+	}
+	/* From version 254 on, systemd leaves a unit "activating" if a dependency fails its
+	 * automatic restart. A separate gate is such a dependency. */
+	if (!status->job && strcmp(status->sub, "auto-restart-queued") == 0) {
+		return BLX__UNIT_IS_RESTART_LOST;
+	}
+	return !poll->wish->shared && !poll->wish->here &&
+			       (status->active == BLX_UNIT_INACTIVE ||
+				       strcmp(status->sub, "condition") == 0)
+		       ? BLX__UNIT_IS_AT_GATE
+		       : BLX__UNIT_IS_CHANGING;
+}
+
+static enum blx__unit_phase phase_of(const struct blx__poll *poll)
+{
+	const blx_unit_status *status = poll->status;
+
+	if (status == NULL) {
+		return BLX__UNIT_IS_UNKNOWN;
+	}
+	if (poll->state->stop.verb != 0) {
+		return BLX__UNIT_IS_STOPPING;
+	}
+	if (blx__unit_is_down(status)) {
+		return blx__poll_is_calling(poll) ? BLX__UNIT_IS_PREPARING : phase_of_down(poll);
+	}
+	if (is_hung(poll)) {
+		return BLX__UNIT_IS_HUNG;
+	}
+	if (blx__poll_is_calling(poll)) {
+		return BLX__UNIT_IS_STARTING;
+	}
+	if (has_other_template(poll) || is_in_last_stop(poll)) {
+		return BLX__UNIT_IS_STALE;
+	}
+	return blx__unit_is_up(status) ? phase_of_up(poll) : phase_in_between(poll);
+}
+
+/* ---- the failure, and the record ------------------------------------------------- */
+
+/* Limits the reports of crashes to the rate at which the host itself would restart the unit.
+ * Leaves them out if the unit has run long enough since. The restarts of a VM are systemd's
+ * business, until the unit reaches its start limit. */
+static bool is_crash_due(const struct blx__poll *poll)
+{
+	bool has_recovered = blx__unit_is_up(poll->status) && poll->wish->failures > 0 &&
+			     blx__poll_holds(poll, BLX__IF_PROVEN);
+
+	return poll->state->crashed && !poll->wish->vm && !has_recovered &&
+	       blx__poll_holds(poll, BLX__IF_MAY_START) && blx__poll_is_set_up(poll) &&
+	       poll->state->address != BLX__ADDRESS_IN_DOUBT && !is_restart_due(poll);
+}
+
+static enum blx__unreported failure_of(const struct blx__poll *poll)
+{
+	if (poll->status == NULL) {
+		return BLX__UNREPORTED_NONE;
+	}
+	if (poll->failed != NULL ||
+		(poll->wish->job_state == BLX__JOB_PENDING && blx__run_obstacle(poll) != NULL)) {
+		return BLX__UNREPORTED_START;
+	}
+	return is_crash_due(poll) ? BLX__UNREPORTED_CRASH : BLX__UNREPORTED_NONE;
+}
+
+static enum blx__recorded recorded_of(const struct blx__poll *poll)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+	bool is_to_run = blx__agent_wish_is_to_run(wish);
+	bool has_ended = wish->seen == BLX_SERVICE_STOPPED || wish->seen == BLX_SERVICE_FAILED;
+
+	if (is_to_run && wish->job_state == BLX__JOB_NONE && wish->restart > wish->restarted) {
+		return BLX__RECORDED_RESTARTING;
+	}
+	/* A record that no lease has confirmed may be from long ago. */
+	if (wish->left && !wish->owned && (has_ended || !wish->here) &&
+		blx__host_lease_has_come(poll->view->lease)) {
+		return BLX__RECORDED_LEFT;
+	}
+	if (!is_to_run && !wish->here) {
+		return BLX__RECORDED_NOTHING;
+	}
+	if (has_ended) {
+		return wish->seen == BLX_SERVICE_FAILED ? BLX__RECORDED_FAILED
+							: BLX__RECORDED_STOPPED;
+	}
+	return wish->seen == BLX_SERVICE_RUNNING ? BLX__RECORDED_RUNNING : BLX__RECORDED_STARTING;
+}
+
+struct blx__situation blx__poll_situation(const struct blx__poll *poll)
+{
+	if (poll->view->lease == BLX__HOST_LEASE_STANDBY) { /* so it starts and reports nothing */
+		PRE(!poll->wish->owned && !poll->wish->here && !poll->wish->receiving);
+	}
+	return (struct blx__situation){.goal = goal_of(poll),
+		.permission = permission_of(poll),
+		.phase = phase_of(poll),
+		.failure = failure_of(poll),
+		.recorded = recorded_of(poll)};
+}
