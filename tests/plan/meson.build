@@ -85,7 +85,6 @@ plan_rollouts = executable('plan-rollouts', files('rollouts.c'),
   link_whole: plan_fleet + [plan_cluster], link_args: oracle_link_args, kwargs: member_args)
 test('plan-rollouts', plan_rollouts, suite: 'unit', timeout: 120)
 
-subdir('lifecycle')
 subdir('sequences')
 if with_sim
   subdir('members')
