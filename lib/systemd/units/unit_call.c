@@ -4,7 +4,6 @@
 #include "core/base/mem.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_doing.h"
-#include "systemd/units/unit_ends.h"
 #include "systemd/units/unit_note.h"
 
 #include <stdarg.h>
@@ -31,9 +30,9 @@ void blx__doing_read(struct blx__doing *doing,
 {
 	PRE(!doing->reading);
 
-	doing->read = (struct blx__unit_read){.cb = cb,
-		.data = doing,
-		.ends = blx__unit_ends_for(doing->manager, doing->call->unit)};
+	/* systemd unloads a unit whose ExecCondition= has skipped the start, and reports "done". */
+	doing->read =
+		(struct blx__unit_read){.cb = cb, .data = doing, .ends = doing->manager->ends};
 	doing->reading = true;
 	blx__unit_read_begin(&doing->read, blx__bus_get(doing->manager->bus), doing->call->unit);
 }

@@ -191,7 +191,7 @@ void blx__unit_cause(const struct blx__unit_facts *facts, char *ret_text, size_t
 	if (failed) {
 		(void)snprintf(
 			ret_text, size, "%s%s%s", facts->result, text[0] != '\0' ? ": " : "", text);
-	} else {
+	} else if (text[0] != '\0') {
 		(void)snprintf(ret_text, size, "%s%s", text, advice(facts));
 	}
 }

@@ -147,7 +147,8 @@ static void on_looked(struct blx__unit_read *read, const blx_unit_status *status
 			doing, BLX_EPROTO, "done, but the state of the unit cannot be read");
 	} else if (status->active == BLX_UNIT_HAS_FAILED) {
 		blx__doing_fail(doing, BLX_EFAILED, "it failed: %s", status->cause);
-	} else if (status->active == BLX_UNIT_INACTIVE && status->load != BLX_UNIT_NOT_FOUND &&
+	} else if (status->active == BLX_UNIT_INACTIVE &&
+		   (status->load != BLX_UNIT_NOT_FOUND || read->facts.is_recalled) &&
 		   was_skipped(doing, &read->facts)) {
 		fail_skipped(doing, &read->facts);
 	} else {
