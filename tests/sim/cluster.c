@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster.h"
 
+#include "systemd.h"
 #include "mutate.h"
 #include "vms.h"
 #include "cluster/member/impl.h"
@@ -78,6 +79,7 @@ void sim_cluster_finish(struct sim_cluster *cluster)
 	for (i = 0; i < SIM_HOSTS_MAX; i++) {
 		sim_member_finish(&cluster->members[i]);
 	}
+	sim_copies_finish(&cluster->copies);
 	sim_net_finish(&cluster->net);
 	sim_checks_finish(&cluster->checks);
 	sim_checks_finish(&cluster->far_checks);

@@ -18,6 +18,7 @@
 #include "restorer.h"
 #include "runner.h"
 #include "story.h"
+#include "systemd.h"
 #include "vm_operators.h"
 
 #include <inttypes.h>
@@ -519,6 +520,9 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	sim_memory_install();
+	if (wanted.unit_kinds != NULL) {
+		return sim_unit_kinds_run(wanted.unit_kinds);
+	}
 	if (wanted.story != NULL) {
 		return sim_story_run(wanted.story, wanted.update, wanted.trace, wanted.upgrade);
 	}

@@ -56,9 +56,9 @@ foreach name : sim_taps
 endforeach
 sim_libs = blixard_layers + [lib_sim]
 sim_deps = [dep_raft, dep_systemd, dep_uv, dep_sqlite, dep_jansson, dep_openssl, dep_threads]
-# Without libsystemd, the library has no keeper of addresses.
+# Without libsystemd, the library has no keeper of addresses, and explains no end of a unit.
 sim_keeper = dep_systemd.found() ? [] : files('../../lib/systemd/units/address/keeper.c',
-  '../../lib/systemd/units/address/state.c')
+  '../../lib/systemd/units/address/state.c', '../../lib/systemd/units/unit_cause.c')
 blixard_sim = executable('blixard-sim', sim_keeper,
   files('acks.c', 'admin.c', 'allocator.c', 'answers.c', 'author.c', 'checks.c', 'cluster.c', 'decoded.c', 'feed.c', 'forger.c', 'formats.c', 'grower.c', 'guest.c', 'history.c', 'impostor.c',
     'kept_db.c', 'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'operators.c',
@@ -73,6 +73,7 @@ blixard_sim = executable('blixard-sim', sim_keeper,
     'finale.c', 'guard.c', 'host_faults.c', 'jobs.c', 'mutate_hosts.c', 'packages.c', 'service_unit.c', 'shutdown.c',
     'consumers.c', 'handles.c', 'watch_judge.c',
     'options.c',
+    'service_program.c', 'systemd.c', 'unit_kinds.c', '../support/unit_table.c', '../support/unit_trial.c',
     'backup_file.c', 'cloner.c', 'dataset_scenarios.c', 'disaster.c', 'overlaps.c', 'scenarios.c',
     'mutate_disks.c', 'mutate_stories.c', 'restorer.c', 'stage_disk.c', 'stage_faults.c', 'stage_groups.c', 'stage_watch.c',
     'backups.c', 'long_lease.c', 'lost_group.c', 'mutate_upkeep.c', 'origin.c', 'stops.c', 'upkeep.c', 'wrong_clock.c',
@@ -92,6 +93,9 @@ blixard_sim = executable('blixard-sim', sim_keeper,
   c_args: cc.get_supported_arguments('-mstringop-strategy=libcall'),
   link_with: sim_libs + [lib_testing], link_args: sim_link_args + testing_link_args,
   dependencies: sim_deps)
+
+# live-unit-kinds runs the same table against a real systemd.
+test('sim-unit-kinds', blixard_sim, args: ['--unit-kinds', files('unit_kinds.txt')], suite: 'sim')
 
 # The simulator's own parts.
 foreach name, sources : {

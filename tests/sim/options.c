@@ -105,6 +105,7 @@ static const char usage[] =
 	"  --found-by TEXT  only by a checker that says so\n"
 	"  --no-shrink      report failures as they are\n"
 	"  --failures N     stop after so many (1000)\n"
+	"  --unit-kinds FILE  check the model of systemd against that table\n"
 	"  --update         write what a story tells into its file\n";
 
 enum option_id {
@@ -152,6 +153,7 @@ enum option_id {
 	OPT_FOUND_BY,
 	OPT_NO_SHRINK,
 	OPT_FAILURES,
+	OPT_UNIT_KINDS,
 	OPT_UPDATE
 };
 
@@ -160,6 +162,7 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"fresh", required_argument, NULL, OPT_FRESH},
 	{"seeds-file", required_argument, NULL, OPT_SEEDS_FILE},
 	{"story", required_argument, NULL, OPT_STORY}, {"trace", no_argument, NULL, OPT_TRACE},
+	{"unit-kinds", required_argument, NULL, OPT_UNIT_KINDS},
 	{"members", required_argument, NULL, OPT_MEMBERS},
 	{"clients", required_argument, NULL, OPT_CLIENTS},
 	{"keys", required_argument, NULL, OPT_KEYS},
@@ -362,6 +365,9 @@ static bool parse_one(int id, const char *arg, struct wanted *wanted)
 	case OPT_SEEDS_FILE:
 		wanted->seeds_file = arg;
 		return true;
+	case OPT_UNIT_KINDS:
+		wanted->unit_kinds = arg;
+		return true;
 	case OPT_STORY:
 		wanted->story = arg;
 		return true;
@@ -429,7 +435,8 @@ bool sim_options_parse(int argc, char **argv, struct wanted *wanted)
 			return false;
 		}
 	}
-	if (wanted->last < wanted->first && wanted->seeds_file == NULL && wanted->story == NULL) {
+	if (wanted->last < wanted->first && wanted->seeds_file == NULL && wanted->story == NULL &&
+		wanted->unit_kinds == NULL) {
 		(void)fprintf(stderr, "%s", usage);
 		return false;
 	}

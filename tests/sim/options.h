@@ -52,6 +52,7 @@ struct wanted {
 	unsigned failures_max;
 	const char *seeds_file;
 	const char *story;
+	const char *unit_kinds;
 	bool update;
 
 	/* what came of it */

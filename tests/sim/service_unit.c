@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The units of plain services, a kind of unit of manager.h, and the judge of their copies. */
-#include "manager.h"
+#include "systemd.h"
 
 #include "address.h"
 #include "datasets.h"
 #include "listeners.h"
+#include "sim/world/memory.h"
 
 #include <ctype.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -23,6 +25,15 @@ int sim_unit_number(const char *unit)
 		return SIM_VIP_UNIT;
 	}
 	return number < SIM_VIP_UNIT ? (int)number : -1;
+}
+
+/* copies->data has those of all hosts. */
+struct sim_service *sim_service_of(const struct sim_unit *unit)
+{
+	struct sim_service *services = unit->manager->copies->data;
+
+	return &services[unit->manager->env->host.number * unit->manager->copies->count +
+			 unit->number];
 }
 
 /* ---- copies --------------------------------------------------------------------- */
@@ -67,7 +78,7 @@ static void judge_copy(const struct sim_unit *unit)
 	}
 }
 
-static void copy_begins(struct sim_unit *unit)
+void sim_unit_begin_process(struct sim_unit *unit)
 {
 	struct sim_copies *copies = unit->manager->copies;
 	unsigned host = unit->manager->env->host.number;
@@ -87,36 +98,6 @@ static void copy_begins(struct sim_unit *unit)
 	copies->where[i] = host;
 }
 
-static bool copy_ends(struct sim_unit *unit)
-{
-	if (!unit->has_process) {
-		return false;
-	}
-	sim_data_see_end(unit);
-	sim_parts_see_end(unit);
-	unit->has_process = false;
-	unit->manager->copies->running[unit->number]--;
-	unit->manager->copies->bound[unit->number] -= unit->bound;
-	return true;
-}
-
-static void describe(const struct sim_unit *unit, blx_unit_status *status)
-{
-	bool is_unloaded = sim_unit_is_transient(unit->number) && unit->active == BLX_UNIT_INACTIVE;
-
-	(void)snprintf(status->sub, sizeof status->sub, "%s", unit->has_exited ? "exited" : "");
-	status->main_pid = unit->has_process ? (uint32_t)(unit->began_ns / SIM_US) | 1 : 0;
-	status->load = is_unloaded || unit->is_missing ? BLX_UNIT_NOT_FOUND : BLX_UNIT_LOADED;
-	status->job = unit->active == BLX_UNIT_ACTIVATING || unit->active == BLX_UNIT_DEACTIVATING;
-	if (status->active != BLX_UNIT_LOST && !sim_unit_is_active(unit) &&
-		(sim_address_lingers(unit) ||
-			(unit->parts.has_note &&
-				(unit->parts.is_closed ||
-					!sim_unit_may_run(&unit->manager->list[unit->number]))))) {
-		status->active = BLX_UNIT_DEACTIVATING;
-	}
-}
-
 static void note_change(struct sim_unit *unit)
 {
 	const struct sim_unit_observer *observer = &unit->manager->copies->observer;
@@ -126,23 +107,48 @@ static void note_change(struct sim_unit *unit)
 	}
 }
 
-static void set_active(struct sim_unit *unit, int active)
+void sim_unit_end_process(struct sim_unit *unit)
 {
-	bool unloaded = active == BLX_UNIT_HAS_FAILED && sim_unit_is_transient(unit->number) &&
-			!sim_unit_is_of_job(unit);
+	if (!unit->has_process) {
+		return;
+	}
+	note_change(unit);
+	sim_event_cancel(sim_manager_world(unit->manager), &unit->crash);
+	sim_data_see_end(unit);
+	sim_parts_see_end(unit);
+	unit->has_process = false;
+	unit->manager->copies->running[unit->number]--;
+	unit->manager->copies->bound[unit->number] -= unit->bound;
+}
+
+static void describe(const struct sim_unit *unit, blx_unit_status *status)
+{
+	if (status->active == BLX_UNIT_LOST) {
+		return;
+	}
+	sim_systemd_describe(unit, status);
+	if (!sim_unit_is_active(unit) &&
+		(sim_address_lingers(unit) ||
+			(unit->parts.has_note &&
+				(unit->parts.is_closed ||
+					!sim_unit_may_run(&unit->manager->list[unit->number]))))) {
+		status->active = BLX_UNIT_DEACTIVATING;
+	}
+}
+
+void sim_unit_set_active(struct sim_unit *unit, int active)
+{
+	const struct sim_service *service = sim_service_of(unit);
 
 	note_change(unit);
-	unit->has_exited = false;
-	unit->active = unloaded ? BLX_UNIT_INACTIVE : active;
+	unit->active = active;
 	unit->is_admitted = false;
-	if (!sim_unit_is_active(unit)) {
-		(void)copy_ends(unit);
-	}
+	unit->ends = unit->has_process ? unit->ends : 0;
 	sim_parts_let_go(unit);
 	note_change(unit);
 	sim_tell(sim_manager_world(unit->manager), unit->manager->env->host.name,
-		"  u%u is %s, epoch %llu", unit->number, blx_unit_active_text(active),
-		(ull)unit->epoch);
+		"  u%u is %s (%s, %s), epoch %llu", unit->number, blx_unit_active_text(active),
+		sim_systemd_substate(unit), service->facts.result, (ull)unit->epoch);
 	sim_unit_tell_soon(unit);
 }
 
@@ -161,141 +167,45 @@ static void judge_order(const struct sim_unit *unit, const struct sim_message *m
 	}
 }
 
-static void begin_start(struct sim_unit *unit, struct sim_message *message)
+/* A restart that no member has asked for continues the copy of the last start. */
+bool sim_unit_admit(struct sim_unit *unit)
 {
-	struct sim_manager *manager = unit->manager;
+	const struct sim_message *message = unit->waits;
+	bool continues = message == NULL && sim_service_of(unit)->is_repeated;
 
-	unit->waits = message;
 	judge_order(unit, message);
 	if (unit->loaded.exists && (!sim_unit_may_start(unit) || !sim_parts_allow_start(unit))) {
-		manager->copies->denied++;
-		sim_unit_settle(unit, BLX_ESKIPPED);
-		return;
+		unit->manager->copies->denied++;
+		return false;
 	}
 	unit->bound = unit->loaded.exists;
-	unit->is_foreign = message == NULL && !unit->bound;
-	unit->epoch = message != NULL && !unit->bound ? message->epoch : unit->env_epoch;
-	set_active(unit, BLX_UNIT_ACTIVATING);
-	unit->is_admitted = true;
-	sim_event_after(sim_manager_world(manager), &unit->next,
-		sim_spread(&manager->rng, 100 * SIM_US, 10 * SIM_MS));
-	sim_unit_note_admitted(unit);
+	unit->is_foreign = message == NULL && !unit->bound && (!continues || unit->is_foreign);
+	if (unit->bound || !continues) {
+		unit->epoch = message != NULL && !unit->bound ? message->epoch : unit->env_epoch;
+	}
+	return true;
 }
 
-static void spawn(struct sim_unit *unit)
+static bool is_unloaded(const struct sim_unit *unit)
 {
-	struct sim_manager *manager = unit->manager;
-	uint64_t took_ns = sim_spread(&manager->rng, 1, 300) * SIM_MS + sim_data_start_ns(unit);
-
-	if (sim_unit_is_frozen(unit) || unit->lacks != 0 || !sim_data_helper_admits(unit)) {
-		set_active(unit, BLX_UNIT_HAS_FAILED);
-		sim_unit_settle(unit, BLX_EFAILED);
-		return;
-	}
-	unit->is_admitted = false;
-	unit->ends = !manager->calm && sim_chance(&manager->rng, 60) ? BLX_EFAILED : 0;
-	unit->ends = (manager->copies->broken >> unit->number & 1) != 0 ? BLX_EFAILED : unit->ends;
-	if (!manager->calm && sim_chance(&manager->hangs, 30)) {
-		manager->copies->hung++;
-		unit->ends = BLX_ETIMEOUT;
-		took_ns = sim_spread(&manager->hangs, 500, 8000) * SIM_MS;
-	}
-	sim_event_after(sim_manager_world(manager), &unit->next, took_ns);
-	copy_begins(unit);
+	return sim_service_of(unit)->state == SIM_SUB_DEAD;
 }
 
-static void begin_stop(struct sim_unit *unit)
+void sim_unit_systemctl(struct sim_unit *unit, enum sim_unit_job job)
 {
-	struct sim_manager *manager = unit->manager;
-	uint64_t most = 2 * unit->stop_ns;
-	uint64_t own_ns;
-
-	if (!sim_unit_is_active(unit) || unit->active == BLX_UNIT_DEACTIVATING) {
+	if (sim_unit_is_transient(unit->number) && is_unloaded(unit)) {
 		return;
 	}
-	sim_unit_settle(unit, BLX_ECANCELED);
-	set_active(unit, BLX_UNIT_DEACTIVATING);
-	own_ns =
-		sim_chance(&manager->rng, 200) ? most : sim_spread(&manager->rng, 1 * SIM_MS, most);
-	sim_event_after(sim_manager_world(manager), &unit->next,
-		sim_jobs_stop_ns(manager, sim_manager_by_clock(manager, own_ns)));
-}
-
-static void on_started(struct sim_unit *unit)
-{
-	if (unit->ends == BLX_ETIMEOUT) {
-		sim_unit_settle(unit, unit->ends);
-		begin_stop(unit); /* what has started of it */
-		return;
+	if ((job == SIM_UNIT_JOB_STOP) != (sim_service_of(unit)->job == SIM_UNIT_JOB_STOP)) {
+		sim_unit_settle(unit, BLX_ECANCELED);
 	}
-	set_active(unit, unit->ends != 0 ? BLX_UNIT_HAS_FAILED : BLX_UNIT_ACTIVE);
-	sim_unit_settle(unit, unit->ends);
-	if (unit->ends == 0 && sim_unit_is_of_job(unit) &&
-		sim_chance(&unit->manager->crashes, 200)) {
-		/* This run may outlast a fence. */
-		sim_event_after(sim_manager_world(unit->manager), &unit->crash,
-			sim_between(&unit->manager->crashes, 3, 10) * SIM_S);
-	} else if (unit->ends == 0 &&
-		   (sim_unit_is_of_job(unit) || sim_chance(&unit->manager->crashes, 100))) {
-		sim_event_after(sim_manager_world(unit->manager), &unit->crash,
-			sim_spread(&unit->manager->crashes, 1, 3000) * SIM_MS);
-	}
+	sim_systemd_enqueue(unit, job);
 }
 
 static void crash(struct sim_unit *unit)
 {
-	if (unit->active == BLX_UNIT_ACTIVE && !unit->has_exited && !unit->manager->calm) {
-		unit->manager->copies->crashed++;
-		set_active(unit, BLX_UNIT_HAS_FAILED);
-	}
-}
-
-/* Only the unit of a command remains. */
-static void succeed(struct sim_unit *unit)
-{
-	if (unit->active == BLX_UNIT_ACTIVE && copy_ends(unit)) {
-		unit->manager->copies->run_has_succeeded[unit->number] = true;
-		set_active(unit,
-			sim_unit_is_transient(unit->number) ? BLX_UNIT_ACTIVE : BLX_UNIT_INACTIVE);
-		unit->has_exited = unit->active == BLX_UNIT_ACTIVE;
-	}
-}
-
-static void on_crash(struct sim_event *event)
-{
-	struct sim_unit *unit = event->data;
-
-	(sim_unit_is_of_job(unit) ? succeed : crash)(unit);
-}
-
-static void on_stopped(struct sim_unit *unit)
-{
-	struct sim_message *message = unit->waits;
-	bool failed = sim_chance(&unit->manager->rng, 200) || unit->ends == BLX_ETIMEOUT;
-
-	set_active(unit, failed ? BLX_UNIT_HAS_FAILED : BLX_UNIT_INACTIVE);
-	if (unit->again) {
-		unit->again = false;
-		unit->waits = NULL;
-		begin_start(unit, message);
-	} else {
-		sim_unit_settle(unit, 0);
-	}
-}
-
-static void on_next(struct sim_event *event)
-{
-	struct sim_unit *unit = event->data;
-
-	if (!sim_jobs_may_run(unit->manager, event)) {
-		return;
-	}
-	if (unit->is_admitted) {
-		spawn(unit);
-	} else if (unit->active == BLX_UNIT_DEACTIVATING) {
-		on_stopped(unit);
-	} else {
-		on_started(unit);
+	if (unit->active == BLX_UNIT_ACTIVE && unit->has_process && !unit->manager->calm) {
+		sim_program_crash(unit);
 	}
 }
 
@@ -311,11 +221,43 @@ static void bind(struct sim_unit *unit, bool exclusive)
 	unit->is_foreign = false;
 }
 
+static bool is_start(const struct sim_message *message)
+{
+	return message->verb == BLX_UNIT_START || message->verb == BLX_UNIT_RESTART;
+}
+
+/* The driver has one operation on a unit at a time, but a stop cancels a start. */
+static bool is_busy(const struct sim_unit *unit, const struct sim_message *message)
+{
+	return unit->waits != NULL && unit->waits->call != NULL &&
+	       (is_start(message) || !is_start(unit->waits));
+}
+
+static void job_await(struct sim_unit *unit, struct sim_message *message, enum sim_unit_job job)
+{
+	sim_unit_settle(unit, BLX_ECANCELED);
+	unit->waits = message;
+	sim_systemd_enqueue(unit, job);
+}
+
+/* The guard refuses to start without a lease. */
+static int start_prepare(struct sim_unit *unit, const struct sim_message *message)
+{
+	struct sim_manager *manager = unit->manager;
+	int code;
+
+	if (message->exclusive && !message->stays &&
+		sim_manager_boot_ns(manager) >= manager->guard.until_ns) {
+		return BLX_EFAILED;
+	}
+	code = unit->is_missing ? BLX_ENOENT : sim_parts_raise(unit, message);
+	return code != 0 ? code : sim_address_add(unit, message);
+}
+
 static void perform_start(struct sim_unit *unit, struct sim_message *message)
 {
-	int code = unit->is_missing ? BLX_ENOENT : sim_parts_raise(unit, message);
+	int code = start_prepare(unit, message);
 
-	code = code != 0 ? code : sim_address_add(unit, message);
 	if (code != 0) {
 		sim_message_reply(message, code);
 		return;
@@ -324,52 +266,51 @@ static void perform_start(struct sim_unit *unit, struct sim_message *message)
 	unit->given_epoch = message->epoch;
 	unit->copy_digest = message->copy_digest;
 	unit->is_shared = !message->exclusive;
-	if (unit->active == BLX_UNIT_ACTIVE && message->verb == BLX_UNIT_START) {
-		sim_message_reply(message, 0); /* it is as it is to be */
+	sim_systemd_reset_failed(unit);
+	/* A transient unit that exists gets no job, even if it is stopping. */
+	if (message->verb == BLX_UNIT_START &&
+		(unit->active == BLX_UNIT_ACTIVE ||
+			(sim_unit_is_transient(unit->number) && sim_unit_is_active(unit)))) {
+		sim_unit_tell_soon(unit);
+		sim_message_reply(message, 0);
 		return;
-	}
-	if (unit->waits != NULL || unit->active == BLX_UNIT_ACTIVATING) {
-		sim_unit_settle(unit, BLX_ECANCELED);
 	}
 	unit->stop_ns = message->stop_ns;
-	if (sim_unit_is_active(unit)) {
-		if (unit->active == BLX_UNIT_ACTIVATING) {
-			unit->waits = message; /* the job that is there counts for it */
-			return;
-		}
-		begin_stop(unit);
-		unit->again = true;
-		unit->waits = message;
-		return;
-	}
-	begin_start(unit, message);
+	job_await(unit, message,
+		message->verb == BLX_UNIT_START ? SIM_UNIT_JOB_START : SIM_UNIT_JOB_RESTART);
 }
 
+/* systemd loads a unit for a stop, but not for a kill. An address and parts outlast their unit. */
+static bool is_unknown(const struct sim_unit *unit, int verb)
+{
+	return is_unloaded(unit) &&
+	       (verb == BLX_UNIT_KILL || sim_unit_is_transient(unit->number)) &&
+	       verb != BLX__UNIT_HALT && unit->address == NULL && !unit->parts.has_units &&
+	       !unit->parts.has_data;
+}
+
+/* A kill is no job, so Restart= applies unless a stop is pending. */
 static void perform_stop(struct sim_unit *unit, struct sim_message *message)
 {
-	struct sim_manager *manager = unit->manager;
-
 	unit->parts.has_permit = false;
 	if (message->verb != BLX__UNIT_HALT) {
 		sim_parts_lower(unit);
 	}
-	if (!sim_unit_is_active(unit)) {
+	if (is_unknown(unit, message->verb)) {
+		sim_message_reply(message, BLX_ENOENT);
+	} else if (message->verb == BLX_UNIT_KILL) {
+		sim_unit_settle(unit, BLX_ECANCELED);
+		(void)sim_systemd_kill(unit);
 		sim_message_reply(message, 0);
-		return;
-	}
-	begin_stop(unit);
-	sim_unit_settle(unit, BLX_ECANCELED);
-	unit->again = false;
-	unit->waits = message;
-	if (message->verb == BLX_UNIT_KILL) {
-		sim_event_after(sim_manager_world(manager), &unit->next, SIM_MS);
+	} else {
+		job_await(unit, message, SIM_UNIT_JOB_STOP);
 	}
 }
 
 static void perform(struct sim_unit *unit, struct sim_message *message)
 {
 	const struct sim_copies *copies = unit->manager->copies;
-	bool starts = message->verb == BLX_UNIT_START || message->verb == BLX_UNIT_RESTART;
+	bool starts = is_start(message);
 
 	if (copies->on_start != NULL && (starts || message->verb == BLX__UNIT_PREPARE)) {
 		copies->on_start(message, copies->start_data);
@@ -378,6 +319,8 @@ static void perform(struct sim_unit *unit, struct sim_message *message)
 		sim_message_reply(message, sim_unit_passes_probe(unit) ? 0 : BLX_EFAILED);
 	} else if (message->verb == BLX__UNIT_PREPARE) {
 		sim_message_reply(message, sim_parts_raise(unit, message));
+	} else if (is_busy(unit, message)) {
+		sim_message_reply(message, BLX_EBUSY);
 	} else if (starts) {
 		perform_start(unit, message);
 	} else {
@@ -388,30 +331,26 @@ static void perform(struct sim_unit *unit, struct sim_message *message)
 static void expire(struct sim_unit *unit)
 {
 	sim_parts_lower(unit);
-	if (sim_unit_is_active(unit) && unit->bound && unit->active != BLX_UNIT_DEACTIVATING) {
+	if (!sim_unit_is_active(unit) || !unit->bound) {
+		return;
+	}
+	if (unit->active != BLX_UNIT_DEACTIVATING) {
 		unit->manager->copies->guarded++;
 		sim_unit_note_stop(unit, 0);
-		unit->again = false;
-		begin_stop(unit);
 	}
+	sim_unit_systemctl(unit, SIM_UNIT_JOB_STOP);
 }
 
 static void shut_down(struct sim_unit *unit)
 {
 	sim_parts_lower(unit);
-	unit->again = false;
-	if (unit->active == BLX_UNIT_DEACTIVATING && unit->waits != NULL &&
-		unit->waits->verb != BLX_UNIT_STOP && unit->waits->verb != BLX_UNIT_KILL &&
-		unit->waits->verb != BLX__UNIT_HALT) {
-		sim_unit_settle(unit, BLX_ECANCELED);
-	}
-	begin_stop(unit);
+	sim_unit_systemctl(unit, SIM_UNIT_JOB_STOP);
 }
 
 static void boot(struct sim_unit *unit)
 {
 	if (unit->is_enabled && !sim_unit_is_active(unit)) {
-		begin_start(unit, NULL);
+		sim_systemd_enqueue(unit, SIM_UNIT_JOB_START);
 	}
 }
 
@@ -430,9 +369,8 @@ void sim_unit_disable(struct sim_unit *unit)
 {
 	unit->is_enabled = false;
 	if (unit->is_foreign && sim_unit_is_active(unit)) {
-		set_active(unit, BLX_UNIT_DEACTIVATING);
-		(void)copy_ends(unit);
-		sim_event_after(sim_manager_world(unit->manager), &unit->next, SIM_MS);
+		sim_unit_systemctl(unit, SIM_UNIT_JOB_STOP);
+		(void)sim_systemd_kill(unit);
 	}
 }
 
@@ -449,33 +387,18 @@ unsigned sim_copies_owned(const struct sim_copies *copies, unsigned number)
 	return count;
 }
 
-static bool kill_process(struct sim_unit *unit)
-{
-	if (!copy_ends(unit)) {
-		return false;
-	}
-	if (unit->active != BLX_UNIT_DEACTIVATING) {
-		sim_unit_settle(unit, BLX_EFAILED);
-		set_active(unit, BLX_UNIT_DEACTIVATING);
-	}
-	sim_event_after(sim_manager_world(unit->manager), &unit->next, SIM_MS);
-	return true;
-}
-
 void sim_unit_exit(struct sim_unit *unit)
 {
 	if (unit->active == BLX_UNIT_ACTIVE && unit->has_process) {
 		unit->manager->copies->crashed++;
-		set_active(unit, BLX_UNIT_HAS_FAILED);
+		sim_systemd_see_exit(unit, CLD_EXITED, 1);
 	}
 }
 
 static void lose(struct sim_unit *unit)
 {
 	sim_address_lose(unit);
-	if (sim_unit_is_active(unit)) {
-		set_active(unit, BLX_UNIT_INACTIVE);
-	}
+	sim_systemd_set_off(unit);
 }
 
 /* Somebody on the host does it by hand. */
@@ -485,16 +408,18 @@ static void by_hand(struct sim_unit *unit)
 	if (sim_unit_is_of_job(unit)) {
 		/* No member can tell the stop of an installed unit from its success. */
 		if (sim_unit_is_transient(unit->number)) {
-			begin_stop(unit);
+			sim_unit_systemctl(unit, SIM_UNIT_JOB_STOP);
 		}
 		return;
 	}
 	if (sim_chance(&unit->manager->rng, 500)) {
-		begin_stop(unit);
+		sim_unit_systemctl(unit, SIM_UNIT_JOB_STOP);
+	} else if (unit->active == BLX_UNIT_ACTIVE && sim_chance(&unit->manager->rng, 500)) {
+		sim_unit_systemctl(unit, SIM_UNIT_JOB_RESTART); /* as needrestart does */
 	} else if (!sim_unit_is_active(unit) && unit->stop_ns != 0 &&
 		   (unit->loaded.exists || unit->is_enabled)) {
 		/* One that is shared would run on: what is started by hand is nobody's. */
-		begin_start(unit, NULL);
+		sim_unit_systemctl(unit, SIM_UNIT_JOB_START);
 	}
 }
 
@@ -508,10 +433,7 @@ void sim_manager_end_shared(struct sim_manager *manager)
 		struct sim_unit *unit = &manager->list[i];
 
 		if (sim_unit_is_active(unit) && !unit->bound) {
-			sim_event_cancel(sim_manager_world(manager), &unit->next);
-			sim_unit_settle(unit, BLX_ECANCELED);
-			unit->again = false;
-			set_active(unit, BLX_UNIT_INACTIVE);
+			sim_systemd_set_off(unit);
 		}
 	}
 	/* Nor does anything start that was still asked for. */
@@ -527,8 +449,17 @@ void sim_manager_end_shared(struct sim_manager *manager)
 /* Earlier members have left some units running, and no record knows them. */
 static void init(struct sim_unit *unit)
 {
-	sim_event_init(&unit->next, on_next, unit);
-	sim_event_init(&unit->crash, on_crash, unit);
+	struct sim_copies *copies = unit->manager->copies;
+	struct blx__rng rng;
+
+	if (copies->data == NULL) {
+		copies->data =
+			sim_alloc(sizeof(struct sim_service) * SIM_HOSTS_MAX * copies->count);
+	}
+	sim_world_rng(copies->world, "systemd", unit->manager->env->host.number, &rng);
+	*sim_service_of(unit) = (struct sim_service){
+		.program = &sim_random_program, .version = sim_chance(&rng, 500) ? 252 : 257};
+	sim_systemd_init(unit);
 	if (unit->number < SIM_PLAIN_UNITS &&
 		unit->number == SIM_LEFT + unit->manager->env->host.number) {
 		unit->env_epoch = unit->epoch = 1;
@@ -536,8 +467,7 @@ static void init(struct sim_unit *unit)
 		unit->written = (struct sim_gate){.exists = true, .stop_ns = unit->stop_ns};
 		unit->loaded = unit->written;
 		unit->bound = true;
-		set_active(unit, BLX_UNIT_ACTIVE);
-		copy_begins(unit);
+		sim_systemd_set_running(unit);
 	}
 }
 
@@ -558,7 +488,7 @@ void sim_copies_init(struct sim_copies *copies, struct sim_world *world)
 		.describe = describe,
 		.perform = perform,
 		.expire = expire,
-		.kill = kill_process,
+		.kill = sim_systemd_kill,
 		.shut_down = shut_down,
 		.boot = boot,
 		.by_hand = by_hand,
@@ -566,4 +496,11 @@ void sim_copies_init(struct sim_copies *copies, struct sim_world *world)
 		.lose = lose};
 
 	*copies = (struct sim_copies){.world = world, .kind = &kind, .count = SIM_PLAIN_UNITS};
+}
+
+void sim_copies_finish(struct sim_copies *copies)
+{
+	if (copies->kind->init == init) {
+		free(copies->data);
+	}
 }
