@@ -45,7 +45,7 @@ foreach name : [
     'restored-hold', 'restored-hosts',
     'copies', 'copies-drain', 'copies-each-node', 'copies-failing', 'copies-maintenance', 'copies-ports', 'copies-units',
     'inputs', 'rollout', 'rollout-bad-host', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
-    'rollout-after', 'rollout-missing', 'rollout-put-back',
+    'rollout-after', 'rollout-scaled', 'rollout-missing', 'rollout-put-back',
     'rollout-contents', 'rollout-quota', 'rollout-refused', 'rollout-rollback', 'rollout-secrets', 'rollout-upgraded',
     'carrier', 'carrier-after-rollback', 'carrier-flaps', 'failover-forgives', 'last-host',
     'migration-clock',

@@ -336,8 +336,8 @@ static void look(const struct world *world, bool is_overdue)
 	scene.deployments_looked_ns = NOW_NS;
 	entry = scene.deployments[0];
 	entry->recheck_ns = 0;
-	entry->progress_ns = is_overdue ? 1 : NOW_NS;
-	entry->healthy_max = SIZE_MAX;
+	entry->timer = (struct blx__rollout_timer){
+		.progress_ns = is_overdue ? 1 : NOW_NS, .healthy_max = SIZE_MAX};
 	for (int i = 0; i < NUMBERS_MAX; i++) {
 		if (world->view.copies[i].run != NO_COPY) {
 			blx__scene_entry_of(blx__scene_service_of(&scene, name_of_copy(i)))

@@ -164,6 +164,38 @@ static void note_figures(const struct blx__copies *copies)
 							      target->cause == BLX__CAUSE_REVERT);
 }
 
+/* The deadline restarts with another version or deadline, a promotion, a pause, a stop, and a try
+ * on a further node. */
+static void restart_timer_if_due(const struct blx__copies *copies)
+{
+	const struct blx__version *target = copies->versions[BLX__TARGET];
+	struct blx__rollout_timer *timer = &copies->entry->timer;
+	uint64_t digest = 1;
+
+	if (target != NULL) {
+		digest = mix(mix(digest, (uint64_t)target->version), (uint64_t)target->created_at);
+		digest = mix(mix(digest, target->promoted != 0), copies->record.paused != 0);
+		digest = mix(digest, (uint64_t)copies->record.update.deadline);
+		digest = mix(digest, json_object_size(json_object_get(target->json, "failed_on"))) |
+			 1;
+	}
+	if (timer->digest != 0 && timer->digest != digest) {
+		*timer = (struct blx__rollout_timer){.progress_ns = 0};
+	}
+	timer->digest = digest;
+}
+
+static bool begin_decision(struct blx__copies *copies)
+{
+	if (copies->entry != NULL) {
+		if (!read_record(copies)) {
+			return false;
+		}
+		restart_timer_if_due(copies);
+	}
+	return blx__copies_take_census(copies);
+}
+
 /* entry NULL: the deployment was removed. Returns how long it may rest. An unreadable record
  * leaves the copies as they are. */
 static int64_t decide(struct blx__scene *scene, struct blx__moves *moves, const char *name,
@@ -189,8 +221,7 @@ static int64_t decide(struct blx__scene *scene, struct blx__moves *moves, const 
 			copies->list[copies->count++].service = range.first[i];
 		}
 	}
-	if (copies->list != NULL && (entry == NULL || read_record(copies)) &&
-		blx__copies_take_census(copies) && decide_counted(copies)) {
+	if (copies->list != NULL && begin_decision(copies) && decide_counted(copies)) {
 		if (entry != NULL) {
 			note_figures(copies);
 		}

@@ -354,7 +354,7 @@ static void explain_overdue(const struct blx__copies *copies, char ret_why[BLX__
  * waits for an operator or for old copies, which says nothing about the new version. */
 static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX])
 {
-	struct blx__scene_deployment *entry = copies->entry;
+	struct blx__rollout_timer *timer = &copies->entry->timer;
 	const struct blx__scene *scene = copies->scene;
 	size_t healthy = copies->proven;
 	bool lacks_node = copies->waits_for == BLX__WAITS_FOR_CAPACITY &&
@@ -362,14 +362,14 @@ static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX]
 	int64_t waited_ms;
 
 	if (copies->updated == copies->proven && !lacks_node && !copies->is_held) {
-		entry->progress_ns = 0;
+		timer->progress_ns = 0;
 		return false;
 	}
-	if (entry->progress_ns < scene->deployments_since_ns || healthy > entry->healthy_max) {
-		entry->progress_ns = scene->mono_ns;
+	if (timer->progress_ns < scene->deployments_since_ns || healthy > timer->healthy_max) {
+		timer->progress_ns = scene->mono_ns;
 	}
-	entry->healthy_max = healthy > entry->healthy_max ? healthy : entry->healthy_max;
-	waited_ms = (scene->mono_ns - entry->progress_ns) / BLX__NS_PER_MS;
+	timer->healthy_max = healthy > timer->healthy_max ? healthy : timer->healthy_max;
+	waited_ms = (scene->mono_ns - timer->progress_ns) / BLX__NS_PER_MS;
 	if (waited_ms >= INPUTS_DEADLINE_MS && copies->is_blocked &&
 		blx__rollout_is_on_trial(copies) && blx__rollout_lacks_inputs(copies, NULL)) {
 		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s", copies->why.text);

@@ -223,6 +223,14 @@ struct blx__scene_reservation {
 	char node[BLX_NAME_SIZE];
 };
 
+/* The deadline of a rollout. It outlasts changes of the record, so that scaling does not restart
+ * it. */
+struct blx__rollout_timer {
+	uint64_t digest;     /* of the changes that restart it; 0: unknown */
+	int64_t progress_ns; /* by mono_ns, from when the deadline counts; 0: it does not */
+	size_t healthy_max;  /* the most copies of the target that were healthy so far */
+};
+
 /* What scheduler/copies remembers while the record stays as it is. Times are by mono_ns. */
 struct blx__scene_deployment {
 	char name[BLX_NAME_SIZE];
@@ -230,16 +238,15 @@ struct blx__scene_deployment {
 	uint64_t digest;        /* of its copies and of the nodes, at the last decision */
 	uint64_t copies_digest; /* of its copies now; 0: unknown */
 	int64_t recheck_ns;     /* until then, only another digest needs a decision */
-	int64_t progress_ns;    /* from when the deadline of its rollout counts; 0: it does not */
-	size_t healthy_max;     /* the most copies of the target that were healthy so far */
 	/* For copies/inputs.c. */
 	bool has_sources;      /* its target names secrets or files */
 	unsigned held_passes;  /* in which its copies have waited for their inputs */
 	unsigned keep_tries;   /* passes in a row that have tried to keep contents */
 	int64_t keep_again_ns; /* when the next one is due, after too many */
 	/* As of the last decision, for the metrics. */
-	size_t wanted;   /* copies that are to run */
-	bool has_failed; /* the last version of an operator */
+	size_t wanted;                   /* copies that are to run */
+	bool has_failed;                 /* the last version of an operator */
+	struct blx__rollout_timer timer; /* last */
 };
 
 /* job/job.h */

@@ -391,7 +391,9 @@ const struct blx__roll_kind blx__scene_kinds[BLX__SCENE_ROLLS] = {
 	[BLX__SCENE_CLAIMS] = {":claims", sizeof(struct blx__scene_claim), take_claim},
 	[BLX__SCENE_JOBS] = {BLX__JOBS_DIR, sizeof(struct blx__scene_job), take_job},
 	[BLX__SCENE_DEPLOYMENTS] = {BLX__DEPLOYMENTS_DIR, sizeof(struct blx__scene_deployment),
-		take_deployment},
+		take_deployment,
+		.kept = sizeof(struct blx__scene_deployment) -
+			offsetof(struct blx__scene_deployment, timer)},
 };
 
 #define HAS_HEAD(type)                                                                             \
