@@ -46,11 +46,10 @@ void wait_must_be_confirmed(const struct ctx *ctx, const char *name, const json_
 
 /* ---- wait_judges.c ---- */
 
-/* For the start or the stop of a service or a VM, for a rollout, and for the drain of a node. */
+/* For the start or the stop of a service or a VM, and for a rollout. */
 wait_judge wait_judge_start;
 wait_judge wait_judge_stop;
 wait_judge wait_judge_rollout;
-wait_judge wait_judge_drain;
 
 /* Sets the cause if the service, VM, job or deployment of that name is not as it is wanted. */
 void wait_find_cause(const struct ctx *ctx, const char *name, char cause[BLX_ERROR_MESSAGE_SIZE]);

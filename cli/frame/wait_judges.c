@@ -247,7 +247,7 @@ void wait_find_cause(const struct ctx *ctx, const char *name, char cause[BLX_ERR
 	json_decref(status);
 }
 
-/* ---- stops and drains ----------------------------------------------------------- */
+/* ---- stops ---------------------------------------------------------------------- */
 
 enum patience wait_judge_stop(
 	const struct ctx *ctx, const struct wait *wait, char cause[BLX_ERROR_MESSAGE_SIZE])
@@ -266,40 +266,4 @@ enum patience wait_judge_stop(
 	}
 	blx_record_free(state.record);
 	return patience;
-}
-
-/* Returns whether a service on a draining node will leave it without an operator. */
-static bool is_leaving(const struct ctx *ctx, const blx_record *service)
-{
-	const char *deployment = blx_record_text(service, "copy_of");
-	json_t *status = deployment[0] != '\0' ? read_deployment(ctx, deployment) : NULL;
-	bool is_replaced = status != NULL && blx__patience_with_rollout(status) == PATIENCE_ALL;
-
-	json_decref(status);
-	return is_replaced || blx_record_text(service, "migration")[0] != '\0' ||
-	       blx_record_integer(service, "job_state") != 0 ||
-	       blx_record_integer(service, "wanted") != BLX_SERVICE_RUNNING;
-}
-
-enum patience wait_judge_drain(
-	const struct ctx *ctx, const struct wait *wait, char cause[BLX_ERROR_MESSAGE_SIZE])
-{
-	blx_list_opts opts = {sizeof opts, .timeout_ms = ctx_left_ms(ctx)};
-	blx_list *list = NULL;
-	bool moves = blx_list_children(ctx->client, "/:services", &opts, &list, NULL) != 0;
-
-	FOREACH_ENTRY (entry, list) {
-		blx_record *service = NULL;
-
-		if (!moves && blx_record_create(BLX_RECORD_SERVICE, entry.value, entry.value_len,
-				      &service, NULL) == 0) {
-			moves = (strcmp(blx_record_text(service, "node"), wait->name) == 0 ||
-					strcmp(blx_record_text(service, "owner"), wait->name) ==
-						0) &&
-				is_leaving(ctx, service);
-		}
-		blx_record_free(service);
-	}
-	blx_list_free(list);
-	return moves ? PATIENCE_ALL : PATIENCE_LONG;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* svc migrate and reassign, migrate abort and history, failover, node drain and undrain. */
 #include "cli.h"
+#include "migrate/drain_v5.h"
 
 struct move {
 	const char *node;
@@ -81,11 +82,36 @@ static int await_empty(
 	return blx_host_drain_wait(client, wait->name, timeout_ms, error);
 }
 
+/* A drain that has failed is tried again, so it gets some time. */
+static enum patience judge_drain(
+	const struct ctx *ctx, const struct wait *wait, char cause[BLX_ERROR_MESSAGE_SIZE])
+{
+	enum patience patience = PATIENCE_ALL;
+	blx_record *record = NULL;
+	json_t *node;
+
+	if (blx_record_get(ctx->client, BLX_RECORD_HOST, wait->name, READ_LATEST(ctx), &record,
+		    NULL) != 0) {
+		return patience;
+	}
+	node = record_whole(record);
+	if (!status_flag(node, "draining")) {
+		patience = PATIENCE_NONE;
+	} else if (status_is(node, "drain_result", "Failed")) {
+		patience = PATIENCE_LONG;
+	} else if (status_is(node, "drain_result", "None")) {
+		patience = drain_v5_patience(ctx, wait->name);
+	}
+	json_decref(node);
+	blx_record_free(record);
+	return patience;
+}
+
 /* A deadline moves what would stay. */
 static int wait_empty(struct ctx *ctx, const char *node, uint32_t deadline_ms)
 {
 	struct wait wait = {await_empty, node, .limit_ms = WAIT_MS,
-		.judge = deadline_ms == 0 ? wait_judge_drain : NULL, .only_waits = true};
+		.judge = deadline_ms == 0 ? judge_drain : NULL, .only_waits = true};
 	int rv;
 
 	if (opt_flag(&ctx->args, OPT_COPY_DATA)) {
@@ -97,7 +123,9 @@ static int wait_empty(struct ctx *ctx, const char *node, uint32_t deadline_ms)
 		return out_done(ctx);
 	}
 	rv = fail(ctx, ctx->error);
-	hint(ctx, "the drain has begun; \"blixard node undrain %s\" ends it", node);
+	if (ctx->error->code != BLX_ECONFLICT) {
+		hint(ctx, "the drain has begun; \"blixard node undrain %s\" ends it", node);
+	}
 	return rv;
 }
 

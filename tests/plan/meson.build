@@ -29,6 +29,7 @@ foreach name : [
     'colocation', 'colocation-failover', 'colocation-leave', 'colocation-migration',
     'colocation-join', 'colocation-reassign', 'colocation-rollback',
     'contradiction', 'crash', 'drain', 'drain-broken-target', 'drain-nowhere-to-go',
+    'drain-outcome', 'drain-taken-back', 'drain-target',
     'failover', 'fence-time', 'sharded-fence-time',
     'move-data', 'move-data-aborted', 'move-data-crashes', 'move-data-drain', 'move-data-leases',
     'move-data-refused',
@@ -72,7 +73,7 @@ foreach name : [
 endforeach
 # The leader of a shard does not see the renewals of hosts.
 test('plan-vm-live-source-lost', plan_story, args: [files('vm-live-source-lost.story')], suite: 'unit')
-foreach name : ['adopted', 'fence', 'later', 'removed', 'restart', 'return', 'room', 'ports-lag',
+foreach name : ['adopted', 'fence', 'late-drain', 'later', 'removed', 'restart', 'return', 'room', 'ports-lag',
     'colocation-lag', 'namesake-lag', 'stale-claim', 'stale-copies', 'stale-fence', 'stale-inputs', 'twins', 'twins-recovered']
   test('plan-sharded-' + name, plan_story, args: [files('sharded-' + name + '.story')], suite: 'unit')
 endforeach

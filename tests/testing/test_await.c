@@ -219,7 +219,7 @@ Test(await, a_migration_returns_with_the_change, .init = begin, .fini = end)
 Test(await, a_drain_returns_with_the_change, .init = begin, .fini = end)
 {
 	OK(call_start(client, &error));
-	measure("drain", call_drain, "/:services/web");
+	measure("drain", call_drain, "/:nodes/n1");
 }
 
 Test(await, the_watch_survives_the_loss_of_the_leader, .init = begin, .fini = end)

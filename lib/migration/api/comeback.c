@@ -2,11 +2,13 @@
 /* Plans the moves of scheduler/comeback.h, and makes them one after the other. */
 #include "migration/scheduler/comeback.h"
 #include "client/api/read.h"
+#include "client/kit/await.h"
 #include "client/kit/change.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "store/kv/json.h"
+#include "workload/api/node_services.h"
 
 #include <blixard/service.h>
 #include <blixard/store.h>
@@ -19,7 +21,8 @@ struct comeback {
 	blx_service_opts opts;
 	uint64_t until_ns;
 	bool is_drained;
-	json_t *moves; /* owned */
+	bool has_undrained; /* so another drain is a later request */
+	json_t *moves;      /* owned */
 };
 
 static int fail_memory(const struct comeback *comeback, blx_error *error)
@@ -77,7 +80,8 @@ static int take_node(struct comeback *comeback, blx_place_model *model, blx_erro
 	if (node == NULL) {
 		return blx__error_set(error, BLX_ENOENT, "there is no node %.64s", comeback->node);
 	}
-	comeback->is_drained = node->draining && comeback->kind == BLX__COMEBACK_RESTORE;
+	comeback->is_drained = node->draining && comeback->kind == BLX__COMEBACK_RESTORE &&
+			       !comeback->has_undrained;
 	if (blx__plan_is_lost(node) || node->shutting_down || node->maintenance ||
 		(node->draining && !comeback->is_drained)) {
 		char undrain[BLX_NAME_SIZE + 48];
@@ -151,12 +155,57 @@ static int share_outcome(
 		       : fail_memory(comeback, error);
 }
 
-static int make_moves(struct comeback *comeback, blx_error *error)
+static int await_departure(const struct blx__node_service *service, void *data, blx_error *error)
 {
+	if (service->presence != BLX__PRESENCE_LEAVING || service->migration == NULL ||
+		strcmp(service->migration->reason, "drain") != 0) {
+		return 0;
+	}
+	blx__await_record(data, BLX_RECORD_SERVICE, service->name, service->revision);
+	(void)blx__error_set(error, BLX_ETIMEOUT,
+		"%.64s is still on its way from %s; repeat the restore when it has arrived",
+		service->name, service->migration->from);
+	return BLX__AWAIT_PENDING;
+}
+
+static int check_departures(struct blx__await *await, blx_error *error)
+{
+	const struct comeback *comeback = await->data;
+	struct blx__node_scan scan = {.client = comeback->client,
+		.node = comeback->node,
+		.consistency = BLX_READ_LINEARIZABLE,
+		.until_ns = comeback->until_ns,
+		.visit = await_departure,
+		.data = await};
+
+	return blx__node_scan_run(&scan, error);
+}
+
+/* What the drain has already stopped must arrive before it can return, so the plan is made again.
+ */
+static int end_drain(struct comeback *comeback, bool *ret_has_written, blx_error *error)
+{
+	struct blx__await await = {.client = comeback->client,
+		.until_ns = comeback->until_ns,
+		.poll_ms = BLX__AWAIT_POLL_MS,
+		.check = check_departures,
+		.data = comeback};
 	int rv = comeback->is_drained ? blx_host_undrain(comeback->client, comeback->node,
 						blx__left_ms(comeback->until_ns), error)
 				      : 0;
-	bool has_written = comeback->is_drained && rv == 0;
+
+	*ret_has_written = comeback->is_drained && rv == 0;
+	comeback->has_undrained = true;
+	(void)json_array_clear(comeback->moves);
+	rv = rv != 0 ? rv : blx__await(&await, error);
+	return rv != 0 ? rv : plan(comeback, error);
+}
+
+static int make_moves(struct comeback *comeback, blx_error *error)
+{
+	bool has_written = false;
+	int rv = comeback->kind == BLX__COMEBACK_RESTORE ? end_drain(comeback, &has_written, error)
+							 : 0;
 
 	comeback->opts.wait = 1;
 	for (size_t i = 0; rv == 0 && i < json_array_size(comeback->moves); i++) {

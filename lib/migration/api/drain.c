@@ -36,6 +36,8 @@ static int change_drain(void *record, int exists, void *data, blx_error *error)
 	}
 	if (!info->draining) {
 		info->timestamp = blx__wall_ns();
+		info->drain_result = BLX__RESULT_NONE; /* that of an earlier drain */
+		memset(info->drain_cause, 0, sizeof info->drain_cause);
 	}
 	info->draining = 1;
 	info->copy_data = 0;

@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Waits until a draining node is empty. */
+/*
+ * Waits for the outcome of a drain. The leader stores it (scheduler/drain_outcome.c), but from
+ * replicas that may lag. So the call also reads the services itself, and ends only after
+ * linearizable reads. Those alone decide for a node without a stored outcome: one that is not
+ * drained, or one of a cluster below version 6.
+ */
 #include "client/kit/await.h"
 #include "client/kit/change.h"
 #include "client/kit/load.h"
@@ -8,6 +13,7 @@
 #include "core/base/opts.h"
 #include "migration/api/drain_cause.h"
 #include "store/record/service/waiver.h"
+#include "workload/api/node_services.h"
 
 #include <blixard/blixard.h>
 #include <stdbool.h>
@@ -26,7 +32,11 @@
 /* What is still on the node: the number of services, and as many names and states as fit. */
 struct left {
 	const char *node;
-	struct blx__service *service; /* borrowed; scratch */
+	struct blx__await *await; /* borrowed */
+	struct blx__host host;    /* zeroed: the node has no record */
+	uint64_t host_revision;
+	bool has_read;
+	bool was_draining; /* at some read of this wait */
 	unsigned count;
 	char text[400];
 
@@ -40,40 +50,42 @@ struct left {
 	char cause[BLX_ERROR_MESSAGE_SIZE];
 };
 
-/* Returns whether the node manages the service, may run it, or was last seen running it. */
-static bool is_on(const struct blx__service *service, const char *node)
-{
-	return strcmp(service->node, node) == 0 || strcmp(service->owner, node) == 0 ||
-	       (strcmp(service->seen_node, node) == 0 && service->seen == BLX_SERVICE_RUNNING);
-}
-
 /* Other services wait for a migration in progress. The list already names a maintenance. */
 static int rank_of(const struct blx__service *service)
 {
 	return service->migration[0] != '\0' ? 3 : blx__service_is_suspended(service) ? 1 : 2;
 }
 
-static void left_add(
-	struct left *left, const blx_list_entry *entry, const struct blx__service *service)
+/* The node is not empty before each of its services has left, so it is enough to watch one. */
+static int left_add(const struct blx__node_service *found, void *data, blx_error *error)
 {
+	const struct blx__service *service = found->record;
+	struct left *left = data;
 	size_t len = strlen(left->text);
 
+	if (found->presence == BLX__PRESENCE_NONE) {
+		return 0;
+	}
 	if (rank_of(service) > left->rank) {
-		(void)snprintf(left->chosen, sizeof left->chosen, "%s", entry->name);
+		(void)snprintf(left->chosen, sizeof left->chosen, "%s", found->name);
 		left->rank = rank_of(service);
-		left->revision = entry->revision;
+		left->revision = found->revision;
 	}
 	left->count++;
-	(void)snprintf(left->text + len, sizeof left->text - len, "%s%s (%s%s)",
-		len > 0 ? ", " : "", entry->name,
+	(void)snprintf(left->text + len, sizeof left->text - len, "%s%s (%s%s%s)",
+		len > 0 ? ", " : "", found->name,
 		blx__record_name(BLX_RECORD_SERVICE, "state", service->state),
+		found->presence == BLX__PRESENCE_ARRIVING ? ", on its way there" : "",
 		blx__service_is_suspended(service) ? ", in maintenance" : "");
+	blx__await_record(left->await, BLX_RECORD_SERVICE, found->name, found->revision);
+	return 0;
 }
 
 static void set_late(const struct blx__await *await, struct left *left, blx_error *error)
 {
 	bool is_explained = strcmp(left->explained, left->chosen) == 0 &&
 			    left->explained_revision == left->revision;
+	const char *cause;
 	bool has_cause;
 
 	if (!is_explained && blx__left_ms(await->until_ns) <= EXPLAIN_MS) {
@@ -82,72 +94,122 @@ static void set_late(const struct blx__await *await, struct left *left, blx_erro
 		memcpy(left->explained, left->chosen, sizeof left->explained);
 		left->explained_revision = left->revision;
 	}
-	has_cause = left->cause[0] != '\0';
+	cause = left->cause[0] != '\0' ? left->cause : left->host.drain_cause;
+	has_cause = cause[0] != '\0';
 	if (has_cause && strlen(left->text) > LIST_SHOWN) {
 		memcpy(left->text + LIST_SHOWN - strlen("..."), "...", sizeof "...");
 	}
-	(void)blx__error_set(error, BLX_ETIMEOUT,
-		"%.64s is not empty yet, %u left: %s; the drain continues%s%s", left->node,
-		left->count, left->text, has_cause ? "; " : "", left->cause);
+	(void)blx__error_set(error, BLX_ETIMEOUT, "%.64s is not empty yet, %u left: %s; %s%s%s",
+		left->node, left->count, left->text,
+		left->host.draining ? "the drain continues" : "the node is not drained",
+		has_cause ? "; " : "", cause);
 }
 
-/* The node is not empty before each of its services has left, so it is enough to watch one. */
-static int check(struct blx__await *await, blx_error *error)
+static int read_node(struct left *left, int consistency, blx_error *error)
 {
-	struct left *left = await->data;
-	struct blx__service *service = left->service;
-	blx_list_entry entry = {.size = sizeof entry};
-	blx_list_opts opts = BLX_LIST_OPTS_INIT;
-	blx_list *list = NULL;
-	size_t i;
-	int rv;
+	struct blx__await *await = left->await;
+	blx_read_opts opts = {sizeof opts, .timeout_ms = blx__left_ms(await->until_ns),
+		.consistency = consistency};
+	blx_error why = BLX_ERROR_INIT;
+	int rv = blx__record_load(await->client, BLX_RECORD_HOST, left->node, &opts, &left->host,
+		&left->host_revision, &why);
+
+	/* The services alone tell whether a node is empty that the client cannot read. */
+	if (rv == BLX_ENOENT || rv == BLX_EPERM || rv == BLX_EINVAL) {
+		memset(&left->host, 0, sizeof left->host);
+		left->host.status = BLX_HOST_FAILED;
+		left->was_draining = false;
+		return 0;
+	}
+	if (rv != 0) {
+		blx__error_copy(error, &why);
+		return rv;
+	}
+	blx__free(left->host.extra);
+	left->host.extra = NULL;
+	left->was_draining = left->was_draining || left->host.draining;
+	return 0;
+}
+
+static int read_services(struct left *left, int consistency, blx_error *error)
+{
+	struct blx__node_scan scan = {.client = left->await->client,
+		.node = left->node,
+		.is_node_failed = left->host.status == BLX_HOST_FAILED,
+		.consistency = consistency,
+		.until_ns = left->await->until_ns,
+		.visit = left_add,
+		.data = left};
 
 	left->count = 0;
 	left->rank = 0;
 	left->text[0] = '\0';
-	opts.timeout_ms = blx__left_ms(await->until_ns);
-	rv = blx_list_children(await->client, "/:services", &opts, &list, error);
-	if (rv != 0) {
-		return rv == BLX_ENOENT ? 0 : rv; /* there are no services */
+	return blx__node_scan_run(&scan, error);
+}
+
+/* While the stored outcome is open, the services are read only for the message of a timeout. */
+static int judge(struct left *left, int consistency, blx_error *error)
+{
+	const struct blx__host *host = &left->host;
+	int rv = read_node(left, consistency, error);
+	bool is_open = host->draining && !host->gone &&
+		       (host->drain_result == BLX__RESULT_PENDING ||
+			       host->drain_result == BLX__RESULT_FAILED);
+
+	if (rv == 0 && left->was_draining && !host->draining) {
+		return blx__error_set(
+			error, BLX_ECONFLICT, "the drain of %.64s was ended meanwhile", left->node);
 	}
-	for (i = 0; blx_list_at(list, i, &entry) == 0; i++) {
-		if (entry.has_value && blx__record_parse(BLX_RECORD_SERVICE, entry.value,
-					       entry.value_len, service, NULL) == 0) {
-			if (is_on(service, left->node)) {
-				left_add(left, &entry, service);
-				blx__await_record(
-					await, BLX_RECORD_SERVICE, entry.name, entry.revision);
-			}
-			blx__record_clear(BLX_RECORD_SERVICE, service);
-		}
+	if (rv == 0 && (!is_open || consistency == BLX_READ_LINEARIZABLE ||
+			       blx__left_ms(left->await->until_ns) <= EXPLAIN_MS)) {
+		rv = read_services(left, consistency, error);
 	}
-	blx_list_free(list);
-	if (left->count == 0) {
-		return 0;
+	if (rv != 0 || (left->count == 0 && !is_open)) {
+		return rv;
 	}
-	set_late(await, left, error);
+	if (is_open) {
+		blx__await_record(left->await, BLX_RECORD_HOST, left->node, left->host_revision);
+	}
+	if (left->count > 0) {
+		set_late(left->await, left, error);
+	} else {
+		(void)blx__error_set(error, BLX_ETIMEOUT,
+			"the leader has not confirmed yet that %.64s is empty; the drain continues",
+			left->node);
+	}
 	return BLX__AWAIT_PENDING;
+}
+
+/* The first read is linearizable too, or an earlier drain could pass for the present one. */
+static int check(struct blx__await *await, blx_error *error)
+{
+	struct left *left = await->data;
+	int rv = left->has_read ? judge(left, BLX_READ_LOCAL, error) : 0;
+
+	left->has_read = true;
+	return rv == 0 || rv == BLX_ECONFLICT ? judge(left, BLX_READ_LINEARIZABLE, error) : rv;
 }
 
 int blx_host_drain_wait(blx_client *client, const char *node, uint32_t timeout_ms, blx_error *error)
 {
 	BLX__ENTER(error);
 
-	BLX__CLEANUP_FREE struct blx__service *service = blx__calloc(1, sizeof *service);
-	struct left left = {.node = node, .service = service};
+	BLX__CLEANUP_FREE struct left *left = blx__calloc(1, sizeof *left);
 	struct blx__await await = {.client = client,
 		.until_ns = blx__until_ns(timeout_ms),
 		.poll_ms = LOOK_MS,
 		.check = check,
-		.data = &left};
+		.data = left};
 
 	if (client == NULL || node == NULL) {
 		return blx__error_set(error, BLX_EINVAL,
 			"wait until a node is empty: client and node must not be NULL");
 	}
-	if (service == NULL) {
+	if (left == NULL) {
 		return blx__error_set(
 			error, BLX_ENOMEM, "wait until %.64s is empty: out of memory", node);
 	}
+	left->node = node;
+	left->await = &await;
 	return blx__await(&await, error);
 }

@@ -118,10 +118,14 @@ static bool fail_for_fault(struct blx__migration_step *step)
 {
 	const struct blx__migration *record = step->record;
 	const struct blx__service *service = step->hand.service;
+	struct blx__why why;
 
 	if (record->abort ||
 		(service->wanted != BLX_SERVICE_RUNNING && !blx__data_copy_is_at_rest(step))) {
 		return fail(step, BLX_REASON_ABORTED, "aborted by an operator", "");
+	}
+	if (blx__migration_is_overruled(step, &why)) {
+		return fail(step, why.reason, why.text, "");
 	}
 	if (service->data_accepted[0] != '\0' || !blx__data_is_current(service, record->from)) {
 		return fail(step, BLX_REASON_STATE_CHANGED, NOT_COPIED,

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Plans migrations that nobody requested individually: off drained nodes and dead links, and to
  * nodes where the constraints hold. */
+#include "migration/scheduler/drain.h"
+
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
@@ -214,6 +216,21 @@ static const struct blx__scene_service *next_to_leave(
 		}
 	}
 	return next;
+}
+
+const char *blx__drain_obstacle(struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	char node[BLX_NAME_SIZE];
+
+	if (went_wrong(scene, service, AGAIN_AFTER_NS)) {
+		return "has failed to migrate, and will try again";
+	}
+	if ((can_migrate(service) && choose_for_copy(scene, service, node)) ||
+		blx__choose_other(scene, service, node)) {
+		return NULL;
+	}
+	return service->has_data ? "fits on no other node that has its data, or may get a copy"
+				 : "fits on no other node";
 }
 
 void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves)

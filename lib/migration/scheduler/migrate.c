@@ -204,10 +204,13 @@ static void look_at_preparing(struct blx__migration_step *step)
 	bool is_at_rest = blx__data_copy_is_at_rest(step) && step->service->migration[0] == '\0';
 	bool is_silent =
 		!is_accepted && (is_late(step) || blx__scene_is_leaving(step->scene, record->to));
+	struct blx__why why;
 
 	if (record->abort) {
 		blx__migration_give_up(step, BLX_REASON_ABORTED,
 			BLX__TEXT_MIGRATION_FAILED ": aborted by an operator", "");
+	} else if (blx__migration_is_overruled(step, &why)) {
+		blx__migration_give_up(step, why.reason, BLX__TEXT_MIGRATION_FAILED ": ", why.text);
 	} else if (is(record->from, record->to)) {
 		blx__migration_give_up(step, BLX_REASON_REFUSED,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT,
@@ -296,9 +299,12 @@ static void end_copy(struct blx__migration_step *step)
 static void look_at_copying(struct blx__migration_step *step)
 {
 	const struct blx__migration *record = &step->seen->record;
+	struct blx__why why;
 
 	if (record->abort || step->service->wanted != BLX_SERVICE_RUNNING) {
 		roll_back(step, BLX_REASON_ABORTED, "aborted by an operator", "");
+	} else if (blx__migration_is_overruled(step, &why)) {
+		roll_back(step, why.reason, why.text, "");
 	} else if (record->copy_error[0] != '\0') {
 		roll_back_copy(step, record->copy_error);
 	} else if (!runs_at(step, record->from) ||
@@ -347,9 +353,12 @@ static void hand_over(struct blx__migration_step *step)
 static void look_at_stopping(struct blx__migration_step *step)
 {
 	const struct blx__migration *record = &step->seen->record;
+	struct blx__why why;
 
 	if (record->abort || step->service->wanted != BLX_SERVICE_RUNNING) {
 		roll_back(step, BLX_REASON_ABORTED, "aborted by an operator", "");
+	} else if (blx__migration_is_overruled(step, &why)) {
+		roll_back(step, why.reason, why.text, "");
 	} else if (blx__scene_is_colocated(step->scene, step->service)) {
 		roll_back(step, BLX_REASON_STATE_CHANGED, BLX__COLOCATION_CHANGED, "");
 	} else if (blx__scene_is_clear(step->scene, step->service)) {

@@ -2,6 +2,7 @@
 #include "migration/scheduler/migrate_step.h"
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/mem.h"
 #include "core/base/texts.h"
 #include "core/base/time.h"
@@ -40,8 +41,28 @@ void blx__migration_drop(struct blx__migration_step *step)
 	blx__free(step->record);
 }
 
+static bool is_before_stop(const struct blx__migration *record)
+{
+	return record->state == BLX_MIGRATION_PREPARING || record->state == BLX_MIGRATION_COPYING;
+}
+
+/* The leader of another group may have old records of the nodes. */
+static void rely_on_nodes(struct blx__migration_step *step)
+{
+	const struct blx__migration *record = &step->seen->record;
+
+	if (is_before_stop(record) && blx__migration_is_planned(record)) {
+		blx__hand_rely_on_view(&step->hand, record->from);
+	}
+	if (record->error_reason == BLX_REASON_NONE &&
+		step->record->error_reason == BLX_REASON_NODE_DRAINED) {
+		blx__hand_rely_on_view(&step->hand, record->to);
+	}
+}
+
 void blx__migration_finish(struct blx__migration_step *step, const char *from)
 {
+	rely_on_nodes(step);
 	blx__hand_end(&step->hand, step->moves, from);
 	blx__free(step->record->extra);
 	blx__free(step->record);
@@ -65,8 +86,29 @@ void blx__migration_enter(struct blx__migration_step *step, int state)
 		&step->hand, BLX_RECORD_MIGRATION, step->seen->id, step->record, step->revision);
 }
 
+static int result_of(const struct blx__migration_step *step)
+{
+	switch (step->record->error_reason) {
+	case BLX_REASON_NONE:
+		return BLX__RESULT_DONE;
+	case BLX_REASON_ABORTED:
+	case BLX_REASON_NODE_DRAINED:
+	case BLX_REASON_SERVICE_GONE:
+		return BLX__RESULT_OVERRULED;
+	case BLX_REASON_STATE_CHANGED:
+		return step->service != NULL && step->service->wanted != BLX_SERVICE_RUNNING
+			       ? BLX__RESULT_OVERRULED
+			       : BLX__RESULT_FAILED;
+	default:
+		return BLX__RESULT_FAILED;
+	}
+}
+
 void blx__migration_end(struct blx__migration_step *step)
 {
+	if (blx__setting_of(step->scene->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_OUTCOMES) {
+		step->record->result = result_of(step);
+	}
 	step->record->ended_at = step->scene->time_ns;
 	blx__hand_delete(&step->hand, BLX_RECORD_MIGRATION, step->seen->id);
 	blx__hand_remember(&step->hand, step->seen->id, step->record);
@@ -100,6 +142,56 @@ bool blx__migration_is_late(const struct blx__migration_step *step, int64_t grac
 		timeout_ms += grace_ms;
 	}
 	return step->scene->time_ns - record->state_at >= timeout_ms * BLX__NS_PER_MS;
+}
+
+/* A migration of the leader loses its purpose. */
+static const char *why_obsolete(const struct blx__migration_step *step)
+{
+	const struct blx__migration *record = &step->seen->record;
+	const struct blx__scene_node *from = blx__scene_node_of(step->scene, record->from);
+
+	if (!is_before_stop(record) || !blx__migration_is_planned(record) || from == NULL) {
+		return NULL;
+	}
+	if (from->maintenance || (step->service != NULL && step->service->is_suspended)) {
+		return "a maintenance has begun on";
+	}
+	return strcmp(record->reason, "drain") == 0 && !from->draining ? "the drain has ended on"
+								       : NULL;
+}
+
+/* In Preparing, an operator's migration is refused like any other that does not fit. In Starting,
+ * the target has the service already. A guest that was copied has lost its process at the source,
+ * so a rollback would boot it again. */
+static const char *why_closed(const struct blx__migration_step *step)
+{
+	const struct blx__migration *record = &step->seen->record;
+	const struct blx__scene_node *to = blx__scene_node_of(step->scene, record->to);
+	bool is_copied = step->service != NULL && step->service->vm && record->received;
+	bool may_end = record->state == BLX_MIGRATION_PREPARING
+			       ? blx__migration_is_planned(record)
+			       : record->state == BLX_MIGRATION_COPYING ||
+					 (record->state == BLX_MIGRATION_STOPPING && !is_copied);
+
+	if (to == NULL || !may_end) {
+		return NULL;
+	}
+	return to->draining      ? BLX__TEXT_TARGET_CANNOT "a drain has begun on"
+	       : to->maintenance ? BLX__TEXT_TARGET_CANNOT "a maintenance has begun on"
+				 : NULL;
+}
+
+bool blx__migration_is_overruled(const struct blx__migration_step *step, struct blx__why *ret_why)
+{
+	const char *obsolete = why_obsolete(step);
+	const char *why = obsolete != NULL ? obsolete : why_closed(step);
+
+	if (why != NULL) {
+		ret_why->reason = BLX_REASON_NODE_DRAINED;
+		(void)snprintf(ret_why->text, sizeof ret_why->text, "%s %s", why,
+			obsolete != NULL ? step->seen->record.from : step->seen->record.to);
+	}
+	return why != NULL;
 }
 
 bool blx__migration_awaits_pass(const struct blx__migration_step *step, bool fits)

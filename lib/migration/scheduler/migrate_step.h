@@ -42,6 +42,10 @@ bool blx__migration_is_late(const struct blx__migration_step *step, int64_t grac
 void blx__migration_give_up(
 	struct blx__migration_step *step, int reason, const char *why, const char *detail);
 
+/* True if a later request for a node or for the service ends the migration. That is so while the
+ * end costs no more than going on. Needs no begun step. */
+bool blx__migration_is_overruled(const struct blx__migration_step *step, struct blx__why *ret_why);
+
 /* True if only the next pass can decide about the target's capacity. fits: by the model. A lack may
  * come from an earlier move of this pass, which can still fail. */
 bool blx__migration_awaits_pass(const struct blx__migration_step *step, bool fits);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/doctor/findings_pending.h"
 
+#include "core/base/presence.h"
 #include "ops/doctor/survey.h"
 
 #include <string.h>
@@ -37,6 +38,21 @@ static double idle_ms_of(const struct exam *exam, const char *name, const json_t
 	return idle_ms;
 }
 
+/* A summary has no report of a host. blx__findings_check_left() names the stops without one. */
+static bool is_present(const struct exam *exam, const json_t *service, const char *node)
+{
+	const json_t *migration = json_object_get(json_object_get(exam->survey, "migrations"),
+		blx__field_string(service, "migration"));
+	struct blx__presence_facts facts = {.node = blx__field_string(service, "node"),
+		.owner = blx__field_string(service, "owner"),
+		.seen_node = blx__field_string(service, "seen_node"),
+		.is_seen_ended = true,
+		.from = blx__field_string(migration, "from"),
+		.to = blx__field_string(migration, "to")};
+
+	return blx__presence_of(&facts, node) != BLX__PRESENCE_NONE;
+}
+
 void blx__findings_check_drain(struct exam *exam, const char *name, const json_t *node)
 {
 	const char *first = NULL;
@@ -50,7 +66,7 @@ void blx__findings_check_drain(struct exam *exam, const char *name, const json_t
 	}
 	json_object_foreach(json_object_get(exam->survey, "services"), service_name, service)
 	{
-		if (is(service, "node", name) || is(service, "owner", name)) {
+		if (is_present(exam, service, name)) {
 			first = first != NULL ? first : service_name;
 			count++;
 		}

@@ -126,6 +126,7 @@ static bool is_needed(const struct sieve *sieve, const char *name, const json_t 
 	return json_object_size(sieve->kept) == 0 || (has(service, "vm") && !sieve->has_vm) ||
 	       has(service, "colocation") || has(sieve->reported, name) ||
 	       is_drained(sieve, service, "node") || is_drained(sieve, service, "owner") ||
+	       blx__field_string(service, "migration")[0] != '\0' ||
 	       lacks_endpoint(sieve, service) || takes_name_of_vip(name, service) ||
 	       blx__findings_concern(sieve->survey, "services", name, service);
 }

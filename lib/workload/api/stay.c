@@ -7,6 +7,8 @@
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
+#include "core/os/cancel.h"
+#include "workload/api/node_services.h"
 #include "workload/api/service.h"
 #include "store/record/rule/rule.h"
 #include "store/record/service/waiver.h"
@@ -28,60 +30,34 @@ struct order {
 };
 
 /* Returns 0 to go on with the next service. */
-typedef int (*visit_fn)(struct order *order, const char *name, uint64_t revision,
-	const struct blx__service *service, blx_error *error);
-
-static int visit_node(
-	struct order *order, visit_fn visit, struct blx__service *service, blx_error *error)
-{
-	blx_list_entry entry = {.size = sizeof entry};
-	blx_list_opts opts = BLX_LIST_OPTS_INIT;
-	blx_list *list = NULL;
-	int rv;
-
-	PRE(order->node != NULL);
-
-	opts.timeout_ms = blx__left_ms(order->until_ns);
-	opts.consistency = BLX_READ_LINEARIZABLE;
-	rv = blx_list_children(order->client, "/:services", &opts, &list, error);
-	if (rv != 0) {
-		return rv == BLX_ENOENT ? 0 : rv;
-	}
-	for (size_t i = 0; rv == 0 && blx_list_at(list, i, &entry) == 0; i++) {
-		int parsed = entry.has_value ? blx__record_parse(BLX_RECORD_SERVICE, entry.value,
-						       entry.value_len, service, NULL)
-					     : BLX_EINVAL;
-
-		if (parsed == BLX_ENOMEM) {
-			rv = blx__error_set(error, parsed, "read the services: out of memory");
-		} else if (parsed == 0) {
-			rv = strcmp(service->seen_node, order->node) == 0
-				     ? visit(order, entry.name, entry.revision, service, error)
-				     : 0;
-			blx__record_clear(BLX_RECORD_SERVICE, service);
-		}
-	}
-	blx_list_free(list);
-	return rv;
-}
+typedef int (*visit_fn)(const struct blx__node_service *service, void *data, blx_error *error);
 
 static int visit_all(struct order *order, visit_fn visit, blx_error *error)
 {
-	BLX__CLEANUP_FREE struct blx__service *service = blx__calloc(1, sizeof *service);
-	uint64_t revision;
+	BLX__CLEANUP_FREE struct blx__service *record = NULL;
+	struct blx__node_service service = {
+		.name = order->service, .presence = BLX__PRESENCE_PLACED};
+	struct blx__node_scan scan = {.client = order->client,
+		.node = order->node,
+		.consistency = BLX_READ_LINEARIZABLE,
+		.until_ns = order->until_ns,
+		.visit = visit,
+		.data = order};
 	int rv;
 
-	if (service == NULL) {
+	if (order->service == NULL) {
+		PRE(order->node != NULL);
+		return blx__node_scan_run(&scan, error);
+	}
+	service.record = record = blx__calloc(1, sizeof *record);
+	if (record == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "read the services: out of memory");
 	}
-	if (order->service == NULL) {
-		return visit_node(order, visit, service, error);
-	}
 	rv = blx__record_load_consistent(order->client, BLX_RECORD_SERVICE, order->service,
-		blx__left_ms(order->until_ns), service, &revision, error);
+		blx__left_ms(order->until_ns), record, &service.revision, error);
 	if (rv == 0) {
-		rv = visit(order, order->service, revision, service, error);
-		blx__record_clear(BLX_RECORD_SERVICE, service);
+		rv = visit(&service, order, error);
+		blx__record_clear(BLX_RECORD_SERVICE, record);
 	}
 	return rv == BLX_ENOENT ? blx__service_absent(error, order->service) : rv;
 }
@@ -96,31 +72,70 @@ static int check_order(const struct order *order, const char *what, blx_error *e
 
 /* ---- maintenance ---------------------------------------------------------------- */
 
-static int await_service(struct order *order, const char *name, uint64_t revision,
-	const struct blx__service *service, blx_error *error)
+static int fail_ended(const char *name, blx_error *error)
 {
+	return blx__error_set(
+		error, BLX_ECONFLICT, "the maintenance of %.64s was ended meanwhile", name);
+}
+
+static int await_service(const struct blx__node_service *found, void *data, blx_error *error)
+{
+	const struct blx__service *service = found->record;
+	const struct order *order = data;
 	bool is_told = order->service != NULL || service->node_maintenance;
 	bool needs_host = !service->shared && service->seen == BLX_SERVICE_RUNNING;
+	bool is_owned = order->service != NULL ? service->owner[0] != '\0'
+					       : strcmp(service->owner, order->node) == 0;
+	/* A migration may give it to the node, or give it back. */
+	bool is_moving = found->presence != BLX__PRESENCE_NONE && !is_owned &&
+			 service->migration[0] != '\0' && service->wanted == BLX_SERVICE_RUNNING;
 
-	if (service->owner[0] == '\0' ||
-		(is_told && (!needs_host || service->waiver == BLX_WAIVER_IN_EFFECT))) {
+	if (order->service != NULL && !service->maintenance) {
+		return fail_ended(found->name, error);
+	}
+	if (is_moving) {
+		(void)blx__error_set(error, BLX_ETIMEOUT,
+			"maintenance has begun, but %.64s is still being migrated; see \"blixard "
+			"migrate ls\"",
+			found->name);
+	} else if (is_owned &&
+		   (!is_told || (needs_host && service->waiver != BLX_WAIVER_IN_EFFECT))) {
+		(void)blx__error_set(error, BLX_ETIMEOUT,
+			"maintenance has begun, but %s has not confirmed it for %.64s, which may "
+			"still stop with the host lease; see \"blixard doctor\"",
+			service->owner, found->name);
+	} else {
 		return 0;
 	}
-	blx__await_record(order->await, BLX_RECORD_SERVICE, name, revision);
-	(void)blx__error_set(error, BLX_ETIMEOUT,
-		"maintenance has begun, but %s has not confirmed it for %.64s, which may still "
-		"stop "
-		"with the host lease; see \"blixard doctor\"",
-		service->owner, name);
+	blx__await_record(order->await, BLX_RECORD_SERVICE, found->name, found->revision);
 	return BLX__AWAIT_PENDING;
+}
+
+/* An error of this read leaves it to the next check. */
+static bool has_node_ended_maintenance(const struct order *order)
+{
+	BLX__CLEANUP_FREE struct blx__host *node = blx__calloc(1, sizeof *node);
+
+	if (node == NULL ||
+		blx__cancel_keep(blx__record_load_consistent(order->client, BLX_RECORD_HOST,
+			order->node, blx__left_ms(order->until_ns), node, NULL, NULL)) != 0) {
+		return false;
+	}
+	blx__free(node->extra);
+	return !node->maintenance;
 }
 
 static int check_maintenance(struct blx__await *await, blx_error *error)
 {
 	struct order *order = await->data;
+	int rv;
 
 	order->await = await;
-	return visit_all(order, await_service, error);
+	rv = visit_all(order, await_service, error);
+	return rv == BLX__AWAIT_PENDING && order->service == NULL &&
+			       has_node_ended_maintenance(order)
+		       ? fail_ended(order->node, error)
+		       : rv;
 }
 
 static int change_maintenance(void *record, int exists, void *data, blx_error *error)
@@ -260,12 +275,16 @@ static int change_waiver(void *record, int exists, void *data, blx_error *error)
 	return 0;
 }
 
-static int confirm(struct order *order, const char *name, uint64_t revision,
-	const struct blx__service *service, blx_error *error)
+static int confirm(const struct blx__node_service *found, void *data, blx_error *error)
 {
+	const struct blx__service *service = found->record;
+	struct order *order = data;
 	struct order one = *order;
 	int rv = 0;
 
+	if (order->service == NULL && strcmp(service->seen_node, order->node) != 0) {
+		return 0;
+	}
 	order->is_known = true;
 	one.node = service->seen_node;
 	if (!awaits_confirmation(&one, service)) {
@@ -275,7 +294,7 @@ static int confirm(struct order *order, const char *name, uint64_t revision,
 		rv = check_silent(order, one.node, error);
 	}
 	return rv != 0 ? rv
-		       : blx__record_change(order->client, BLX_RECORD_SERVICE, name,
+		       : blx__record_change(order->client, BLX_RECORD_SERVICE, found->name,
 				 order->until_ns, change_waiver, &one, error);
 }
 

@@ -285,7 +285,11 @@ static bool is_mixed(struct moving *moving)
 static bool roll_back_for_fault(struct moving *moving)
 {
 	const struct blx__colocated *outdated = lacking_data(moving, moving->to);
+	struct blx__why why;
 
+	if (blx__migration_is_overruled(&moving->step, &why)) {
+		return roll_back(moving, why.reason, "", NULL, why.text);
+	}
 	if (is_mixed(moving)) {
 		return roll_back(
 			moving, BLX_REASON_STATE_CHANGED, "", NULL, BLX__COLOCATION_CHANGED);

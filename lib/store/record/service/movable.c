@@ -4,6 +4,8 @@
 #include "store/record/deployment/copy.h"
 #include "store/record/service/waiver.h"
 
+#include <string.h>
+
 unsigned blx__service_obstacles(const struct blx__service *service)
 {
 	bool is_placed = service->wanted == BLX_SERVICE_RUNNING && service->owner[0] != '\0';
@@ -14,6 +16,13 @@ unsigned blx__service_obstacles(const struct blx__service *service)
 	       (service->migration[0] != '\0' ? BLX__OBSTACLE_MIGRATION : 0) |
 	       (is_placed ? 0 : BLX__OBSTACLE_UNPLACED) |
 	       (service->state == BLX_SERVICE_RUNNING ? 0 : BLX__OBSTACLE_DOWN);
+}
+
+bool blx__migration_is_planned(const struct blx__migration *migration)
+{
+	return strcmp(migration->reason, "drain") == 0 ||
+	       strcmp(migration->reason, "no carrier") == 0 ||
+	       strcmp(migration->reason, "rebalance") == 0;
 }
 
 const char *blx__move_refusal(unsigned obstacles, enum blx__move_kind kind)

@@ -5,6 +5,8 @@
 
 #include "store/record/table/structs.h"
 
+#include <stdbool.h>
+
 enum blx__obstacle {
 	BLX__OBSTACLE_JOB = 1 << 0,
 	BLX__OBSTACLE_COPY = 1 << 1,
@@ -26,6 +28,9 @@ enum blx__move_kind {
 
 /* Returns bits of enum blx__obstacle. */
 unsigned blx__service_obstacles(const struct blx__service *service);
+
+/* Returns whether the leader has planned the migration, and no operator has requested it. */
+bool blx__migration_is_planned(const struct blx__migration *migration);
 
 /* Returns the first reason against that kind of move; NULL: the service may be moved. */
 const char *blx__move_refusal(unsigned obstacles, enum blx__move_kind kind);

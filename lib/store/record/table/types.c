@@ -76,6 +76,8 @@ static const struct blx__field node_fields[] = {
 	{OBJECT(struct blx__host, fencing, &fencing_record), ADDED(BLX__FORMAT_FENCE_AGENTS)},
 	{COUNTER(struct blx__host, lagging_group), ADDED(BLX__FORMAT_LAGGING_HOSTS)},
 	{COUNTER(struct blx__host, lease_boot), ADDED(BLX__FORMAT_BOOTS)},
+	{ENUM(struct blx__host, drain_result, blx__result_names), ADDED(BLX__FORMAT_OUTCOMES)},
+	{TEXT(struct blx__host, drain_cause), ADDED(BLX__FORMAT_OUTCOMES)},
 };
 
 static const struct blx__field use_fields[] = {
@@ -168,6 +170,7 @@ static const struct blx__field migration_fields[] = {
 	{REASON(struct blx__migration, error_reason)},
 	{TEXT(struct blx__migration, error)},
 	{TIME(struct blx__migration, ended_at)},
+	{ENUM(struct blx__migration, result, blx__result_names), ADDED(BLX__FORMAT_OUTCOMES)},
 	{TEXTS(struct blx__migration, services), ADDED(BLX__FORMAT_COLOCATION)},
 	{ENUM(struct blx__migration, mode, migration_modes)},
 	{BOOL(struct blx__migration, copy_disks)},

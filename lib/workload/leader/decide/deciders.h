@@ -31,6 +31,10 @@ void blx__plan_vms(struct blx__scene *scene, struct blx__moves *moves);
 /* Migrates services off drained nodes. */
 void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves);
 
+/* Writes the outcome of each drain into its node's record. It comes last, because the moves of
+ * other deciders depend on that record. */
+void blx__plan_drain_outcomes(struct blx__scene *scene, struct blx__moves *moves);
+
 /* Migrates services whose host has no carrier for their address, if another host fits. */
 void blx__plan_carriers(struct blx__scene *scene, struct blx__moves *moves);
 
@@ -101,6 +105,7 @@ static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *mo
 	blx__plan_uses(scene, moves);
 	blx__plan_claims(scene, moves);
 	blx__plan_gates(scene, moves);
+	blx__plan_drain_outcomes(scene, moves);
 }
 
 #endif

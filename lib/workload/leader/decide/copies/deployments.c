@@ -160,6 +160,7 @@ static void note_figures(const struct blx__copies *copies)
 		record->is_on_each_node ? copies->staying + copies->ending : (size_t)record->copies;
 
 	copies->entry->wanted = target != NULL ? wanted : 0;
+	copies->entry->is_waiting = copies->waits_for != BLX__WAITS_FOR_NOTHING;
 	copies->entry->has_failed = target != NULL && (target->state == BLX__VERSION_FAILED ||
 							      target->cause == BLX__CAUSE_REVERT);
 }

@@ -56,6 +56,9 @@ static void remember_failover(struct blx__hand *hand, const char *from, const ch
 
 	PRE(strcmp(from, to) != 0);
 
+	if (blx__setting_of(hand->scene->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_OUTCOMES) {
+		record.result = BLX__RESULT_DONE;
+	}
 	(void)snprintf(record.service, sizeof record.service, "%s", hand->name);
 	(void)snprintf(record.from, sizeof record.from, "%s", from);
 	(void)snprintf(record.to, sizeof record.to, "%s", to);

@@ -147,7 +147,8 @@ struct blx__scene_node {
 	uint64_t revision;
 	int health;
 	bool draining;
-	bool copies_data; /* in that drain */
+	bool copies_data;     /* in that drain */
+	uint8_t drain_result; /* enum blx__result */
 	bool shutting_down;
 	bool maintenance;
 	bool evicted;
@@ -246,6 +247,7 @@ struct blx__scene_deployment {
 	/* As of the last decision, for the metrics. */
 	size_t wanted;                   /* copies that are to run */
 	bool has_failed;                 /* the last version of an operator */
+	bool is_waiting;                 /* for capacity, its minimum or a promotion */
 	struct blx__rollout_timer timer; /* last */
 };
 
@@ -366,7 +368,7 @@ struct blx__scene {
 	bool has_fences;  /* some node has a lease_epoch */
 	bool has_agents;  /* some node has a fence agent */
 	bool has_taken;   /* some node is taken, or has a chain */
-	bool has_leavers; /* some node is draining or gone */
+	bool has_leavers; /* some node has an open drain, or is gone */
 	bool recovered;   /* a host of the cluster before the recovery may still run any service */
 	struct blx__health_limits limits;
 	size_t drain_parallel;
@@ -491,6 +493,13 @@ bool blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_servi
 static inline bool blx__scene_has_ended(const struct blx__scene_service *service)
 {
 	return service->seen == BLX_SERVICE_STOPPED || service->seen == BLX_SERVICE_FAILED;
+}
+
+/* True if the node is drained, or its record lacks the end of its last drain. */
+static inline bool blx__scene_has_open_drain(const struct blx__scene_node *node)
+{
+	return node->draining || node->drain_result == BLX__RESULT_PENDING ||
+	       node->drain_result == BLX__RESULT_FAILED;
 }
 
 /* True for a copy and for a VIP. The deployment may have been removed. */

@@ -187,7 +187,8 @@ static bool is_unusual(const void *entry)
 {
 	const struct blx__scene_node *node = entry;
 
-	return node->lease_epoch != 0 || node->draining || node->gone || node->power.digest != 0;
+	return node->lease_epoch != 0 || blx__scene_has_open_drain(node) || node->gone ||
+	       node->power.digest != 0;
 }
 
 static struct blx__scene_power power_of(const struct blx__host *record)
@@ -226,6 +227,7 @@ static int take_node(const struct blx__item *item, void *entry)
 	node->health = record->health;
 	node->condition = (uint8_t)blx__node_condition_of(record);
 	node->draining = record->draining != 0;
+	node->drain_result = (uint8_t)record->drain_result;
 	node->copies_data = record->copy_data != 0;
 	node->shutting_down = record->shutting_down != 0;
 	node->maintenance = record->maintenance != 0;
@@ -266,9 +268,8 @@ static int take_migrated(const struct blx__item *item, void *entry)
 		migrated->ended_at = record.ended_at;
 		migrated->copy_failed = record.error_reason == BLX_REASON_COPY_FAILED;
 		migrated->failed = record.error_reason != BLX_REASON_NONE &&
-				   (strcmp(record.reason, "drain") == 0 ||
-					   strcmp(record.reason, "no carrier") == 0 ||
-					   strcmp(record.reason, "rebalance") == 0);
+				   record.error_reason != BLX_REASON_NODE_DRAINED &&
+				   blx__migration_is_planned(&record);
 		blx__free(record.extra);
 	}
 	return rv == BLX_ENOMEM ? rv : 0;

@@ -33,7 +33,8 @@ static void forget(struct blx__scene *scene)
 		node->chain = (struct blx__scene_chain){.length = 0};
 		scene->has_fences = scene->has_fences || node->lease_epoch != 0;
 		scene->has_agents = scene->has_agents || node->power.digest != 0;
-		scene->has_leavers = scene->has_leavers || node->draining || node->gone;
+		scene->has_leavers =
+			scene->has_leavers || blx__scene_has_open_drain(node) || node->gone;
 	}
 }
 
