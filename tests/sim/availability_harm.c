@@ -131,24 +131,6 @@ static bool lags_by_a_renewal(const struct sim_availability *judge, unsigned num
 	       (lacked != NULL && now_of(judge) - lacked->first_ns >= renewal_ns);
 }
 
-/* A member takes no step in a group that it leads until it has had the records of all groups. So a
- * migration that a drain has begun may go on long after that drain. */
-static void note_lag(struct sim_availability *judge, unsigned number)
-{
-	struct sim_cluster *cluster = judge->cluster;
-	const struct blx__catalog *catalog = &cluster->members[number].node->shards.catalog;
-
-	judge->lagged_ns[number] = now_of(judge);
-	if (blx__slots_count(&catalog->confirmed) == catalog->prefix.slots) {
-		return;
-	}
-	for (unsigned i = 0; i < cluster->count; i++) {
-		if (is_recent(judge, judge->leaving[i].at_ns, SIM_REPORT_NS)) {
-			sim_restart_at(&judge->leaving[i], now_of(judge), SIM_EXCUSE_LATE_DRAIN);
-		}
-	}
-}
-
 /* Returns whether the host has had the changes of all groups for the time of a report. */
 static bool knows_all_groups(struct sim_availability *judge, const struct sim_member *host)
 {
@@ -178,7 +160,7 @@ void sim_harm_poll(struct sim_availability *judge)
 		}
 		if (cluster->groups != NULL && sim_member_is_up(host) &&
 			sim_lag_has_services(cluster->groups, host)) {
-			note_lag(judge, i);
+			judge->lagged_ns[i] = now_of(judge);
 		}
 		cluster->checks.logs[0].lags_ns[i] = 0;
 		if (judge->mark_ns[i] < cluster->restored_ns) {
