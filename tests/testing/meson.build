@@ -32,3 +32,4 @@ if with_examples and get_option('b_sanitize') == 'none'
   test('example-fencing', find_program('examples.sh'), args: examples['fencing'], suite: 'sim',
     timeout: 120)
 endif
+subdir('overlap')
