@@ -142,10 +142,23 @@ static void hold_unit(struct unit *unit, const struct blx__hold_unit *held)
 	}
 }
 
+static void guard_end_unit(struct unit *unit)
+{
+	if (unit->exclusive && !unit->stays && unit->status.active == BLX_UNIT_ACTIVE) {
+		set(unit, BLX_UNIT_INACTIVE);
+		unit->has_parts_up = false;
+	}
+}
+
 static int op_hold(struct blx__units *units, const struct blx__hold *hold, blx_error *error)
 {
+	struct host *host = (struct host *)units;
 	size_t i;
 
+	for (i = 0; blx__hold_displaces(hold, host->holder) && i < host->count; i++) {
+		guard_end_unit(&host->list[i]);
+	}
+	host->holder = hold->holder;
 	for (i = 0; i < ((struct host *)units)->count; i++) {
 		((struct host *)units)->list[i].is_held = false;
 	}
@@ -441,10 +454,8 @@ static void units_step(struct host *host)
 			unit->calls_count = 0;
 		}
 		vmm_step(host, unit);
-		if (unit->exclusive && !unit->stays && unit->status.active == BLX_UNIT_ACTIVE &&
-			fleet.now_ns >= host->base.hold_until_ns) {
-			set(unit, BLX_UNIT_INACTIVE); /* the guard ends it */
-			unit->has_parts_up = false;
+		if (fleet.now_ns >= host->base.hold_until_ns) {
+			guard_end_unit(unit);
 		}
 		if (unit->changed && unit->watch != NULL && unit->fault != CLUSTER_BUS_STALLS) {
 			unit->changed = false;
@@ -582,6 +593,10 @@ static void host_begin(struct host *host)
 	host->base.agent.vmm = &host->vmm;
 	host->data_dirs.ops = &data_dirs_ops;
 	host->base.agent.data_dirs = &host->data_dirs;
+	if (world.restores > 0) {
+		(void)snprintf(
+			host->base.agent.cluster, BLX__CLUSTER_ID_TEXT, "%u", world.restores);
+	}
 }
 
 void cluster_restart(const char *name)

@@ -65,6 +65,7 @@ struct host {
 	bool has_doubts;
 	bool lacks_carrier;
 	bool lacks_link;
+	uint64_t holder; /* of its last hold */
 	unsigned list_changes;
 	char lacked_program[BLX_NAME_SIZE]; /* empty: none */
 	struct unit list[UNITS_MAX];
@@ -82,6 +83,7 @@ struct world {
 	struct host hosts[HOSTS_MAX];
 	unsigned count;
 	unsigned rejoins;
+	unsigned restores;
 	char twice[BLX_NAME_SIZE];
 	struct fake_data data;
 };

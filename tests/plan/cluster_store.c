@@ -73,6 +73,7 @@ void cluster_restore(void)
 
 	(void)blx__image_each_item(image, restore_item, NULL);
 	blx__image_unref(image);
+	world.restores++;
 	(void)cluster_put("/:config/recovered.fence", "true");
 	for (unsigned i = 0; i < world.count; i++) {
 		cluster_remove(world.hosts[i].base.name);

@@ -297,6 +297,15 @@ static void on_notice(struct sim_event *event)
 	}
 }
 
+static void countdown_begin(struct sim_manager *manager, uint64_t from_ns)
+{
+	manager->guard.ended_ns = from_ns;
+	sim_event_after(sim_manager_world(manager), &manager->guard.notice, 0);
+	for (unsigned i = 0; i < manager->copies->count; i++) {
+		sim_address_sweep(&manager->list[i]);
+	}
+}
+
 static void on_poll(struct sim_event *event)
 {
 	struct sim_manager *manager = event->data;
@@ -307,11 +316,7 @@ static void on_poll(struct sim_event *event)
 			guard_arm(manager, guard->until_ns);
 			return;
 		}
-		guard->ended_ns = guard->until_ns;
-		sim_event_after(sim_manager_world(manager), &guard->notice, 0);
-		for (unsigned i = 0; i < manager->copies->count; i++) {
-			sim_address_sweep(&manager->list[i]);
-		}
+		countdown_begin(manager, guard->until_ns);
 	}
 	countdown_scan(manager);
 }
@@ -360,6 +365,25 @@ static uint32_t limit_after_hold(const struct sim_unit *unit)
 		       : unit->next_limit_ms;
 }
 
+/* The lease of another holder ends now. */
+static void holder_take(struct sim_manager *manager, uint64_t holder)
+{
+	struct sim_guard *guard = &manager->guard;
+	uint64_t now_ns = sim_manager_boot_ns(manager);
+
+	if (blx__hold_displaces(&(struct blx__hold){.holder = holder}, guard->holder) &&
+		guard->until_ns > now_ns) {
+		sim_tell(sim_manager_world(manager), manager->env->host.name,
+			"  the hold has another holder");
+		guard->until_ns = now_ns;
+		if (!sim_guard_is_ending(manager)) {
+			countdown_begin(manager, now_ns);
+			guard_arm(manager, now_ns);
+		}
+	}
+	guard->holder = holder;
+}
+
 static void hold_apply(struct sim_manager *manager)
 {
 	struct sim_holding *holding = &manager->holding;
@@ -369,6 +393,7 @@ static void hold_apply(struct sim_manager *manager)
 		return;
 	}
 	holding->is_sent = false;
+	holder_take(manager, holding->holder);
 	for (i = 0; i < manager->copies->count; i++) {
 		struct sim_unit *unit = &manager->list[i];
 		bool was_held = unit->held;
@@ -432,6 +457,7 @@ int sim_guard_hold(struct blx__units *units, const struct blx__hold *hold, blx_e
 	*holding = (struct sim_holding){.event = holding->event,
 		.is_sent = true,
 		.until = hold->until_ns,
+		.holder = hold->holder,
 		.done = hold->done,
 		.data = hold->data};
 	for (i = 0; i < hold->count; i++) {
@@ -471,7 +497,7 @@ void sim_guard_lose(struct sim_manager *manager)
 	struct sim_guard *guard = &manager->guard;
 	unsigned i;
 
-	guard->until_ns = guard->ended_ns = guard->doubts = 0;
+	guard->until_ns = guard->ended_ns = guard->holder = guard->doubts = 0;
 	guard->trusted_ns = guard->seen_ns = manager->suspension.offset_ns;
 	manager->holding.is_sent = false;
 	sim_event_cancel(world, &manager->holding.event);

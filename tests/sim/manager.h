@@ -248,6 +248,7 @@ struct sim_holding {
 	bool is_sent;    /* it has not taken effect yet */
 	bool is_awaited; /* by the process that sent it */
 	uint64_t until;
+	uint64_t holder;
 	void (*done)(void *data, const blx_error *error);
 	void *data;
 };
@@ -259,6 +260,7 @@ struct sim_guard {
 	struct sim_event poll;
 	struct sim_event notice; /* PID 1 sees that the guard has ended */
 	/* As in struct head of units/hold.c. */
+	uint64_t holder;
 	int64_t since_ns;
 	uint64_t asked_ns;
 	uint64_t trusted_ns;

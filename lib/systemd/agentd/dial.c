@@ -26,6 +26,7 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *peer, void 
 	dial->has_fence_agents = (peer->features & BLX__AGENTD_FENCE_AGENTS) != 0;
 	dial->has_long_commands = (peer->features & BLX__AGENTD_LONG_COMMANDS) != 0;
 	dial->has_copies = (peer->features & BLX__AGENTD_COPIES) != 0;
+	dial->has_holders = (peer->features & BLX__AGENTD_HOLDERS) != 0;
 	if (!dial->has_gates) {
 		blx__log(BLX__LOG_WARN, "agentd",
 			"blixard-agentd is older than the member and cannot confirm gates, so "

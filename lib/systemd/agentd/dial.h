@@ -39,6 +39,7 @@ struct blx__agentd_dial {
 	bool has_fence_agents;  /* and BLX__AGENTD_FENCE_AGENTS */
 	bool has_long_commands; /* and BLX__AGENTD_LONG_COMMANDS */
 	bool has_copies;        /* and BLX__AGENTD_COPIES */
+	bool has_holders;       /* and BLX__AGENTD_HOLDERS */
 	bool is_open;
 	bool closing;
 	blx_error refused; /* why blixard-agentd refuses this member; code 0: it does not */

@@ -58,6 +58,9 @@
 /* A bit of both hellos. The sender knows copy_digest of a setup and of a watch. */
 #define BLX__AGENTD_COPIES (UINT64_C(1) << 62)
 
+/* A bit of the hello of blixard-agentd: it knows BLX__AGENTD_HOLDER. */
+#define BLX__AGENTD_HOLDERS (UINT64_C(1) << 58)
+
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.
  * Each side sends only its own kinds. */
 enum blx__agentd_kind {
@@ -66,6 +69,7 @@ enum blx__agentd_kind {
 	BLX__AGENTD_UNWATCH = 17, /* no payload */
 	BLX__AGENTD_CALL = 18,
 	BLX__AGENTD_HOLD = 19,
+	BLX__AGENTD_HOLDER = 21, /* no payload; the id is the holder of the holds that follow */
 	/* of blixard-agentd */
 	/* An error, whose message is the watch's "unfenceable" for the next status only. */
 	BLX__AGENTD_UNFENCEABLE = 47,

@@ -41,6 +41,7 @@ struct blx__agentd_session {
 	struct blx__table items;
 	struct blx__table by_unit;
 	struct blx__buf out;
+	uint64_t holder;  /* of its holds; 0: the member has named none */
 	uint64_t holding; /* id of the hold under way; 0: none */
 	struct blx__post freed;
 	void (*end_cb)(void *data);
@@ -309,6 +310,7 @@ static int take_hold(struct blx__agentd_session *session, const struct blx__fram
 		return rv;
 	}
 	session->holding = frame->id;
+	hold.holder = session->holder;
 	hold.done = on_held;
 	hold.data = session;
 	drop_unwatched(session, &hold, units);
@@ -393,6 +395,9 @@ int blx__agentd_session_take(struct blx__agentd_session *session, const struct b
 		return take_call(session, frame);
 	case BLX__AGENTD_HOLD:
 		return take_hold(session, frame);
+	case BLX__AGENTD_HOLDER:
+		session->holder = frame->id;
+		return frame->len == 0 ? 0 : BLX_EPROTO;
 	default:
 		return BLX_EPROTO;
 	}

@@ -575,6 +575,9 @@ static int op_hold(struct blx__units *units, const struct blx__hold *hold, blx_e
 		return blx__error_set(
 			error, BLX_ECONNECT, "hold: blixard-agentd cannot be reached");
 	}
+	if (far->dial.has_holders) {
+		say(far, BLX__AGENTD_HOLDER, hold->holder);
+	}
 	far->holding = ++far->last_id;
 	far->held_cb = hold->done;
 	far->held_data = hold->data;

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The file has these lines. Readers of release 0.1 skip the second one, and writers of that
- * release omit it.
+ * release omit it. The same holds for the last line up to release 0.3.
  *
  *	until NS				by CLOCK_MONOTONIC
  *	clock ASKED TRUSTED SEEN DOUBTS SINCE	struct head
  *	EPOCH MANAGER UNIT			for each unit
+ *	holder ID TAKEN				struct holder
  */
 #include "systemd/units/hold.h"
 
@@ -13,6 +14,7 @@
 #include "core/base/clock.h"
 #include "core/base/mem.h"
 #include "core/base/suspension_rule.h"
+#include "core/base/time.h"
 #include "core/os/fd.h"
 #include "core/os/suspension.h"
 #include "core/os/text_file.h"
@@ -25,6 +27,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define HOLD "hold"
@@ -32,13 +35,21 @@
 /* Large enough for a file of BLX__AGENT_UNITS_MAX lines. */
 #define FILE_MAX (8 * 1024 * 1024)
 
-/* Large enough for the first two lines. */
+/* Large enough for the first two lines, or for the last one. */
 #define HEAD_SIZE 192
+
+/* Three polls of a guard. */
+#define NOTICE_NS ((uint64_t)(300 * BLX__NS_PER_MS))
 
 struct head {
 	uint64_t asked_ns; /* the end of the lease as the member counts, by CLOCK_MONOTONIC */
 	struct blx__offsets offsets;
 	int64_t since_ns; /* as in struct blx__hold_term */
+};
+
+struct holder {
+	uint64_t id;       /* as in struct blx__hold */
+	uint64_t taken_ns; /* when it ended the hold of another one, by CLOCK_BOOTTIME; 0: never */
 };
 
 /* ---- clocks --------------------------------------------------------------------- */
@@ -144,15 +155,42 @@ static bool head_parse(const char *text, struct head *head, const char **ret_res
 	       parse_signed(ret_rest, '\n', &head->since_ns);
 }
 
-/* Returns 0 or a negative errno. Allocates nothing. */
-static int head_read(const char *run_dir, struct head *head)
+/* Returns 0 or a negative errno. A file without the line has the holder 0. */
+static int holder_read(int fd, struct holder *holder)
+{
+	static const char word[] = "\nholder ";
+	char text[HEAD_SIZE];
+	struct stat status;
+	const char *at;
+	ssize_t len;
+
+	if (fstat(fd, &status) != 0) {
+		return -errno;
+	}
+	len = pread(fd, text, HEAD_SIZE - 1,
+		status.st_size >= HEAD_SIZE ? status.st_size - (HEAD_SIZE - 1) : 0);
+	if (len < 0) {
+		return -errno;
+	}
+	text[len] = '\0';
+	at = strstr(text, word);
+	at = at != NULL ? at + strlen(word) : "";
+	if (!parse_unsigned(&at, ' ', &holder->id) ||
+		!parse_unsigned(&at, '\n', &holder->taken_ns)) {
+		*holder = (struct holder){0};
+	}
+	return 0;
+}
+
+/* Returns 0 or a negative errno. holder may be NULL. Allocates nothing. */
+static int head_read(const char *run_dir, struct head *head, struct holder *holder)
 {
 	char text[HEAD_SIZE];
 	char path[4096];
 	const char *rest;
 	ssize_t len;
-	int errnum;
 	int fd;
+	int rv;
 
 	if (!path_of(run_dir, path, sizeof path)) {
 		return -ENAMETOOLONG;
@@ -162,10 +200,10 @@ static int head_read(const char *run_dir, struct head *head)
 		return -errno;
 	}
 	len = pread(fd, text, sizeof text - 1, 0);
-	errnum = errno;
+	rv = len < 0 ? -errno : holder != NULL ? holder_read(fd, holder) : 0;
 	(void)close(fd);
-	if (len < 0) {
-		return -errnum;
+	if (len < 0 || rv != 0) {
+		return rv != 0 ? rv : -EIO;
 	}
 	text[len] = '\0';
 	return head_parse(text, head, &rest) ? 0 : -EINVAL;
@@ -175,14 +213,14 @@ uint64_t blx__hold_until(const char *run_dir)
 {
 	struct head head;
 
-	return head_read(run_dir, &head) == 0 ? head_mono_until(&head) : 0;
+	return head_read(run_dir, &head, NULL) == 0 ? head_mono_until(&head) : 0;
 }
 
 bool blx__hold_follow(const char *run_dir, struct blx__hold_term *term)
 {
 	uint64_t now = blx__hold_boot_ns();
 	struct head head = {0};
-	int rv = head_read(run_dir, &head);
+	int rv = head_read(run_dir, &head, NULL);
 
 	if (rv == -ENOMEM || rv == -ENFILE || rv == -EMFILE) {
 		return term->until_ns > now;
@@ -282,8 +320,26 @@ static void head_advance(struct head *head, uint64_t asked_ns)
 	head->asked_ns = asked_ns;
 }
 
-static int write_file(
-	const char *path, const struct head *head, const struct blx__hold *hold, blx_error *error)
+/* A new term ends the guard, and no later hold cancels its countdown. */
+static void holder_advance(struct holder *holder, struct head *head, const struct blx__hold *hold)
+{
+	if (blx__hold_displaces(hold, holder->id)) {
+		holder->taken_ns = blx__hold_boot_ns();
+		head->since_ns = (int64_t)holder->taken_ns;
+	}
+	holder->id = hold->holder;
+}
+
+/* A guard of release 0.1 knows no terms, so it must find the first line expired. */
+static uint64_t first_line_until(const struct head *head, const struct holder *holder)
+{
+	return holder->taken_ns != 0 && blx__hold_boot_ns() < holder->taken_ns + NOTICE_NS
+		       ? blx__hold_now_ns()
+		       : head_mono_until(head);
+}
+
+static int write_file(const char *path, const struct head *head, const struct holder *holder,
+	const struct blx__hold *hold, blx_error *error)
 {
 	char line[BLX_UNIT_NAME_SIZE + 64];
 	struct blx__buf text;
@@ -294,7 +350,7 @@ static int write_file(
 	(void)snprintf(line, sizeof line,
 		"until %" PRIu64 "\nclock %" PRIu64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64
 		"\n",
-		head_mono_until(head), head->asked_ns, head->offsets.trusted_ns,
+		first_line_until(head, holder), head->asked_ns, head->offsets.trusted_ns,
 		head->offsets.seen_ns, head->offsets.doubts, head->since_ns);
 	blx__buf_append(&text, line, strlen(line));
 	for (i = 0; i < hold->count; i++) {
@@ -302,6 +358,11 @@ static int write_file(
 
 		(void)snprintf(line, sizeof line, "%" PRIu64 " %s %s\n", unit->epoch,
 			unit->manager[0] != '\0' ? unit->manager : "-", unit->unit);
+		blx__buf_append(&text, line, strlen(line));
+	}
+	if (holder->id != 0) {
+		(void)snprintf(line, sizeof line, "holder %" PRIu64 " %" PRIu64 "\n", holder->id,
+			holder->taken_ns);
 		blx__buf_append(&text, line, strlen(line));
 	}
 	rv = blx__buf_ok(&text)
@@ -313,6 +374,7 @@ static int write_file(
 
 int blx__hold_write(const char *run_dir, const struct blx__hold *hold, blx_error *error)
 {
+	struct holder holder = {0};
 	struct head head = {0};
 	char path[4096];
 	int rv;
@@ -320,7 +382,7 @@ int blx__hold_write(const char *run_dir, const struct blx__hold *hold, blx_error
 	if (!path_of(run_dir, path, sizeof path)) {
 		return blx__error_set(error, BLX_EINVAL, "%.200s: too long", run_dir);
 	}
-	rv = head_read(run_dir, &head);
+	rv = head_read(run_dir, &head, &holder);
 	if (rv == -ENOMEM || rv == -ENFILE || rv == -EMFILE) {
 		return blx__error_set(
 			error, blx__code_of_errno(-rv), "read %s: %s", path, strerror(-rv));
@@ -330,7 +392,8 @@ int blx__hold_write(const char *run_dir, const struct blx__hold *hold, blx_error
 		head.offsets.trusted_ns = head.offsets.seen_ns = blx__boot_offset_ns();
 	}
 	head_advance(&head, hold->until_ns);
-	rv = write_file(path, &head, hold, error);
+	holder_advance(&holder, &head, hold);
+	rv = write_file(path, &head, &holder, hold, error);
 	if (rv == 0 && head.offsets.doubts > 0 && head.asked_ns > blx__hold_now_ns() &&
 		head_boot_until(&head) <= blx__hold_boot_ns()) {
 		return blx__error_set(error, BLX_EBUSY,
@@ -345,5 +408,6 @@ int blx__hold_prepare(const char *run_dir, blx_error *error)
 	struct blx__hold none = {.until_ns = 0};
 	struct head head;
 
-	return head_read(run_dir, &head) == -ENOENT ? blx__hold_write(run_dir, &none, error) : 0;
+	return head_read(run_dir, &head, NULL) == -ENOENT ? blx__hold_write(run_dir, &none, error)
+							  : 0;
 }

@@ -32,8 +32,8 @@ typedef int blx__hold_unit_cb(
 	const char *run_dir, const char *manager, const char *unit, blx_error *error);
 int blx__hold_each(const char *run_dir, blx__hold_unit_cb *cb, blx_error *error);
 
-/* A series of holds, each of which was written before the previous one had expired. Both times are
- * of blx__hold_boot_ns(). All zero before the first blx__hold_follow(). */
+/* A series of holds of one holder, each of which was written before the previous one had expired.
+ * Both times are of blx__hold_boot_ns(). All zero before the first blx__hold_follow(). */
 struct blx__hold_term {
 	int64_t since_ns; /* identifies the series; 0: unknown */
 	uint64_t until_ns;

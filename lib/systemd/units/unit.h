@@ -184,12 +184,21 @@ struct blx__hold_unit {
 
 struct blx__hold {
 	uint64_t until_ns;
+	/* A digest of the cluster and the member whose lease this is. The hold of another holder is
+	 * ended and not extended, so the guard stops its units. 0: unknown, as in release 0.3. */
+	uint64_t holder;
 	const struct blx__hold_unit *units;
 	size_t count;
 	/* Reports the result of a hold that takes effect later. It is not called after close(). */
 	void (*done)(void *data, const blx_error *error);
 	void *data;
 };
+
+/* Returns whether the hold ends an earlier hold of that holder. */
+static inline bool blx__hold_displaces(const struct blx__hold *hold, uint64_t holder)
+{
+	return holder != 0 && hold->holder != 0 && hold->holder != holder;
+}
 
 /* Returned by hold(): the hold takes effect later, and done() follows. */
 #define BLX__HOLD_LATER 1

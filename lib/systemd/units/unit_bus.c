@@ -251,10 +251,11 @@ static void op_unwatch(struct blx__units *units, struct blx__unit_watch *watch)
 static int hold_named(const struct blx__unit_bus *bus, const struct blx__hold *hold,
 	struct blx__hold_unit *units, blx_error *error)
 {
-	struct blx__hold named = {.until_ns = hold->until_ns, .units = units, .count = hold->count};
+	struct blx__hold named = *hold;
 	size_t i;
 	int rv;
 
+	named.units = units;
 	for (i = 0; i < hold->count; i++) {
 		units[i] = hold->units[i];
 		units[i].manager = blx__unit_manager_name(bus, units[i].manager);

@@ -558,10 +558,8 @@ void blx__agent_look(struct blx__agent *agent)
 	blx__agent_watch_next(agent, blx__image_tree(image));
 	blx__agent_settle_units(agent, blx__image_tree(image));
 	blx__agent_fence_check(agent);
-	if (agent->hold_due &&
-		(agent->lease_until_ns > now || agent->stands_down ||
-			blx__agent_owes_hold(agent)) &&
-		!blx__agent_end_old_hold(agent, blx__image_tree(image))) {
+	if (agent->hold_due && (agent->lease_until_ns > now || agent->stands_down ||
+				       blx__agent_owes_hold(agent))) {
 		blx__agent_hold(agent, on_held);
 	}
 	if (!agent->holding) {

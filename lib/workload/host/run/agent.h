@@ -147,9 +147,8 @@ struct blx__agent {
 	bool is_retired;     /* this boot ends, so no lease counts; set by host/shutdown */
 	uint64_t number;     /* of the last report */
 	struct blx__guard_time guard_time;
-	uint64_t hold_until_ns;     /* of the last hold, which may be in flight */
-	uint64_t held_until_ns;     /* of the last hold that has taken effect */
-	uint64_t old_hold_ended_ns; /* agent_old_hold.c; 0: this process has ended none */
+	uint64_t hold_until_ns;                 /* of the last hold, which may be in flight */
+	uint64_t held_until_ns;                 /* of the last hold that has taken effect */
 	char hold_error[BLX__LEASE_FAULT_SIZE]; /* the message for hold_code */
 	bool lacks_lease; /* by a fault of this host (decide/lease_fault.h); set by host/steward */
 	bool is_evicted;  /* an operator has declared it dead; likewise */
@@ -216,10 +215,6 @@ static inline bool blx__agent_owes_hold(const struct blx__agent *agent)
 	return agent->lease_until_ns != 0 &&
 	       (!agent->held || agent->held_until_ns < agent->lease_until_ns);
 }
-
-/* Call in place of a hold. Ends the hold of the cluster before a recovery, if that is due. Returns
- * whether the next hold must wait. */
-bool blx__agent_end_old_hold(struct blx__agent *agent, const struct blx__tree *tree);
 
 /* Call when the role of the cluster may have changed. Unless it is the primary, the agent closes
  * the gate, stops all units, and writes nothing. A promotion must change the record of each

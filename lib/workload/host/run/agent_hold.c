@@ -3,11 +3,13 @@
 #include "workload/host/run/agent_impl.h"
 
 #include "core/base/assert.h"
+#include "core/base/hash.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* The gate must not allow a unit that this host refuses to touch. It opens for a job's run only
  * after the claim, because systemd may still execute a late start of the run before. */
@@ -62,9 +64,20 @@ void blx__agent_note_held(struct blx__agent *agent, const blx_error *error)
 		(int)sizeof agent->hold_error - 1, agent->held ? "" : error->message);
 }
 
+/* Every later release must compute the same number, or an upgrade would end the guard. */
+static uint64_t holder_of(const struct blx__agent *agent)
+{
+	struct blx__hash_key key = {{(uint64_t)agent->member}};
+
+	return blx__hash(&key, agent->cluster, strlen(agent->cluster)) | 1;
+}
+
 void blx__agent_hold(struct blx__agent *agent, void (*done)(void *data, const blx_error *error))
 {
-	struct blx__hold hold = {.until_ns = agent->lease_until_ns, .done = done, .data = agent};
+	struct blx__hold hold = {.until_ns = agent->lease_until_ns,
+		.holder = holder_of(agent),
+		.done = done,
+		.data = agent};
 	struct blx__hold_unit *units = blx__calloc(agent->index.awake_count + 1, sizeof *units);
 	blx_error error = BLX_ERROR_INIT;
 	struct blx__agent_entry *entry;

@@ -36,6 +36,7 @@ static struct {
 	char argument[64];           /* the last one of its command */
 	unsigned holds;
 	uint64_t until_ns;
+	uint64_t holder;
 	size_t held;
 	char held_unit[64];
 	const char *list_fault; /* NULL: none */
@@ -95,6 +96,7 @@ static int host_hold(struct blx__units *table, const struct blx__hold *hold, blx
 	(void)error;
 	host.holds++;
 	host.until_ns = hold->until_ns;
+	host.holder = hold->holder;
 	host.held = hold->count;
 	if (hold->count > 0) {
 		(void)snprintf(host.held_unit, sizeof host.held_unit, "%s", hold->units[0].unit);
@@ -244,8 +246,11 @@ static void start_unit(const char *unit)
 static int hold_unit(const char *unit, uint64_t ns)
 {
 	struct blx__hold_unit held = {.manager = "", .unit = unit, .epoch = 3};
-	struct blx__hold hold = {
-		.until_ns = net.loop.now_ns + ns, .units = &held, .count = 1, .done = on_held};
+	struct blx__hold hold = {.until_ns = net.loop.now_ns + ns,
+		.holder = 77,
+		.units = &held,
+		.count = 1,
+		.done = on_held};
 
 	return units->ops->hold(units, &hold, NULL);
 }
@@ -529,6 +534,27 @@ Test(agentd, a_hold_is_reported_when_it_has_taken_effect, .init = begin, .fini =
 }
 
 /* Or the gate would let a unit start that the host's list forbids. */
+Test(agentd, a_hold_names_its_holder, .init = begin, .fini = end)
+{
+	cr_assert_eq(hold_unit("web.service", S), BLX__HOLD_LATER);
+	pipe_net_run(&net);
+	cr_assert_eq(host.holder, 77);
+}
+
+static void begin_without_holders(void)
+{
+	lacked_features = BLX__AGENTD_HOLDERS;
+	begin();
+}
+
+Test(agentd, an_earlier_one_takes_a_hold_without_its_holder, .init = begin_without_holders,
+	.fini = end)
+{
+	cr_assert_eq(hold_unit("web.service", S), BLX__HOLD_LATER);
+	pipe_net_run(&net);
+	cr_assert(host.holds == 1 && host.holder == 0);
+}
+
 Test(agentd, only_units_that_are_allowed_are_held, .init = begin, .fini = end)
 {
 	cr_assert_eq(watch_unit("sshd.service"), 0);

@@ -8,19 +8,23 @@
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #define MS UINT64_C(1000000)
 
 static char dir[SCRATCH_SIZE];
+static uint64_t holder;
 
 static void hold(uint64_t for_ns, const char *manager, const char *unit)
 {
 	struct blx__hold_unit units[] = {{.manager = "", .unit = "first.service", .epoch = 1},
 		{.manager = manager, .unit = unit, .epoch = 7}};
-	struct blx__hold hold = {
-		.until_ns = blx__hold_now_ns() + for_ns, .units = units, .count = 2};
+	struct blx__hold hold = {.until_ns = blx__hold_now_ns() + for_ns,
+		.holder = holder,
+		.units = units,
+		.count = 2};
 
 	cr_assert_eq(blx__hold_write(dir, &hold, NULL), 0);
 }
@@ -195,6 +199,40 @@ Test(hold, a_term_survives_an_upgrade_of_its_writer, .init = begin, .fini = end)
 	cr_assert(blx__hold_follow(dir, &term));
 	hold(3600000 * MS, "", "web.service");
 	cr_assert(blx__hold_follow(dir, &term));
+}
+
+/* As a guard of release 0.1 reads the file. */
+static bool has_valid_first_line(void)
+{
+	char path[512];
+	char text[64];
+
+	(void)snprintf(path, sizeof path, "%s/hold", dir);
+	blx__kernel_file_read(path, text, sizeof text);
+	return strtoull(text + strlen("until "), NULL, 10) > blx__hold_now_ns();
+}
+
+Test(hold, only_its_holder_extends_a_term, .init = begin, .fini = end)
+{
+	struct blx__hold_term term = {0};
+	uint64_t epoch;
+
+	hold(3600000 * MS, "", "web.service"); /* as release 0.3 writes it */
+	cr_assert(blx__hold_follow(dir, &term));
+	holder = UINT64_MAX;
+	for (int i = 0; i < 2; i++) {
+		hold(3600000 * MS, "", "web.service");
+		cr_assert(blx__hold_follow(dir, &term) && has_valid_first_line());
+	}
+	holder = 2;
+	hold(3600000 * MS, "", "web.service");
+	cr_assert_not(blx__hold_follow(dir, &term) || has_valid_first_line());
+	cr_assert_leq(term.until_ns, blx__hold_boot_ns());
+
+	term = (struct blx__hold_term){0}; /* of the next guard */
+	cr_assert(blx__hold_follow(dir, &term));
+	hold(3600000 * MS, "", "web.service");
+	cr_assert(blx__hold_follow(dir, &term) && blx__hold_has(dir, "", "web.service", &epoch));
 }
 
 /* Leaves the file as it would be if the host had been suspended since the last write. */
