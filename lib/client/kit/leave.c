@@ -69,47 +69,49 @@ static void begin_step(const struct leave *leave, int step)
 	}
 }
 
-/* Returns whether another member leads, and hears a majority of the remaining voters. That leader
- * commits the removal, so this member needs no link to them. */
-static bool leader_has_majority(const struct leave *leave, const json_t *status)
+enum verdict { VERDICT_NONE, VERDICT_MAY_LEAVE, VERDICT_MUST_STAY };
+
+/* There is none without a leader, or from a leader up to release 0.3. */
+static enum verdict ask_leader(const struct leave *leave, const json_t *status)
 {
-	json_int_t timeout_ms = json_integer_value(json_object_get(status, "election_timeout_ms"));
+	enum verdict verdict = VERDICT_NONE;
 	const json_t *member;
 	json_t *health;
 	char *text = NULL;
-	unsigned voters = 0;
-	unsigned heard = 0;
 	size_t i;
 
-	if (field_is(status, "leader", "") || field_is(status, "leader", leave->name) ||
+	if (field_is(status, "leader", "") ||
 		blx_health_get(leave->client, left_ms(leave) / 2 + 1, &text, NULL) != 0) {
-		return false;
+		return VERDICT_NONE;
 	}
 	health = json_loads(text, 0, NULL);
 	blx_free(text);
 	json_array_foreach(json_object_get(health, "members"), i, member)
 	{
-		if (json_is_true(json_object_get(member, "voter")) &&
-			!field_is(member, "name", leave->name)) {
-			voters++;
-			heard += json_integer_value(json_object_get(member, "heard_ms_ago")) <
-				 timeout_ms;
+		const json_t *can_leave = json_object_get(member, "can_leave");
+
+		if (field_is(member, "name", leave->name) && can_leave != NULL) {
+			verdict = json_is_true(can_leave) ? VERDICT_MAY_LEAVE : VERDICT_MUST_STAY;
 		}
 	}
 	json_decref(health);
-	return 2 * heard > voters;
+	return verdict;
 }
 
-/* The leader decides, but only after the drain. A member that must stay should keep its services.
- */
+/* A member that must stay should keep its services, so this comes before the drain. Without the
+ * leader's verdict, the member's own links decide. */
 static int check_majority(const struct leave *leave, const json_t *status, blx_error *error)
 {
 	const char *name = leave->name;
 	const json_t *member;
+	enum verdict verdict;
 	unsigned voters = 0;
 	unsigned connected = 0;
 	size_t i;
 
+	if (!field_is(status, "role", "voter")) {
+		return 0;
+	}
 	json_array_foreach(json_object_get(status, "members"), i, member)
 	{
 		if (field_is(member, "role", "voter") && !field_is(member, "name", name)) {
@@ -117,18 +119,19 @@ static int check_majority(const struct leave *leave, const json_t *status, blx_e
 			connected += json_is_true(json_object_get(member, "connected"));
 		}
 	}
-	if (!field_is(status, "role", "voter") || 2 * connected > voters ||
-		leader_has_majority(leave, status)) {
-		return 0;
-	}
 	if (voters == 0) {
 		return blx__error_set(error, BLX_EINVAL,
 			"no other voter can take over from %s; start or add one first", name);
 	}
+	verdict = ask_leader(leave, status);
+	if (verdict == VERDICT_MAY_LEAVE || (verdict == VERDICT_NONE && 2 * connected > voters)) {
+		return 0;
+	}
 	return blx__error_set(error, BLX_ENOQUORUM,
-		"the cluster would lose its majority: %s reaches %u of the %u remaining voters; "
-		"bring the missing voters back or remove them first, or use the option force",
-		name, connected, voters);
+		"the cluster would lose its majority: without %s, no voter reaches %u of the %u "
+		"remaining voters; bring the missing voters back or remove them first, or use the "
+		"option force",
+		name, voters / 2 + 1, voters);
 }
 
 static int drain_node(struct leave *leave, blx_error *error)

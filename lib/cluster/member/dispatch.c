@@ -9,6 +9,7 @@
 #include "cluster/group/stats.h"
 #include "cluster/member/impl.h"
 #include "cluster/member/saves.h"
+#include "cluster/member/successor.h"
 #include "cluster/serve/forward.h"
 #include "cluster/serve/permit.h"
 #include "cluster/shard/removal.h"
@@ -69,13 +70,16 @@ static void lead_lease_renewal(struct blx__node *node, struct blx__request *requ
 
 static void lead_change(struct blx__node *node, struct blx__request *request)
 {
-	blx__group_change(node->group, request);
+	if (!blx__successor_takes_over(node, request)) {
+		blx__group_change(node->group, request);
+	}
 }
 
 static void lead_removal(struct blx__node *node, struct blx__request *request)
 {
-	if (blx__removal_admits(&node->shards, request)) {
-		lead_change(node, request);
+	if (!blx__successor_takes_over(node, request) &&
+		blx__removal_admits(&node->shards, request)) {
+		blx__group_change(node->group, request);
 	}
 }
 

@@ -2,6 +2,7 @@
 /* The health of the members, as the leader sees it: the answer to BLX__OP_HEALTH. */
 #include "cluster/group/io/disk.h"
 #include "cluster/member/impl.h"
+#include "cluster/member/successor.h"
 #include "core/base/assert.h"
 #include "core/base/margin.h"
 #include "core/base/mem.h"
@@ -131,9 +132,10 @@ static json_t *member_json(struct blx__node *node, const struct blx__member *mem
 	char name[BLX__NAME_LEN_MAX + 32];
 
 	(void)blx__group_member_name(node->group, member->id, name, sizeof name);
-	return json_pack("{s:s, s:s, s:b, s:I}", "name", name, "health", health_text(health),
+	return json_pack("{s:s, s:s, s:b, s:I, s:b}", "name", name, "health", health_text(health),
 		"voter", member->role == BLX__VOTER, "heard_ms_ago",
-		(json_int_t)(silence_ns(node, member->id) / BLX__NS_PER_MS));
+		(json_int_t)(silence_ns(node, member->id) / BLX__NS_PER_MS), "can_leave",
+		member->role != BLX__VOTER || blx__successor_find(node, member->id) != 0);
 }
 
 /* The members, the worst health among the voters, and how many more voters may fail. */

@@ -28,7 +28,7 @@ echo "-- nor does one that is down, whoever is asked about whom"
 crash c
 refused "the cluster would lose its majority" b cluster demote b
 refused "the cluster would lose its majority" a cluster remove a
-refused "b reaches 1 of the 2 remaining voters" b cluster leave
+refused "without b, no voter reaches 2 of the 2 remaining voters" b cluster leave
 until_true 30 on a kv put /k 1
 
 echo "-- a forced change is made, and the cluster continues when the voter is back"
