@@ -51,6 +51,14 @@ static void recover_node(struct blx__host *node)
 	}
 }
 
+/* A host of the new cluster checks the volumes as one that has not run the guest. */
+static bool recover_vm(struct blx__vm *vm)
+{
+	blx__host_make_former(vm->storage.node);
+	blx__host_make_former(vm->storage.copied_to);
+	return vm->storage.node[0] != '\0';
+}
+
 /* A run starts at most once, and the old cluster may have started those that waited. The leader
  * ends a run that was Running, because its service has no owner. */
 static bool recover_job(struct blx__job *job)
@@ -82,7 +90,8 @@ int blx__record_recover(const struct blx__item *item, char **ret_text)
 	int rv;
 
 	*ret_text = NULL;
-	if (kind != BLX_RECORD_SERVICE && kind != BLX_RECORD_HOST && !is_job) {
+	if (kind != BLX_RECORD_SERVICE && kind != BLX_RECORD_HOST && kind != BLX_RECORD_VM &&
+		!is_job) {
 		return 0;
 	}
 	record = blx__malloc(of->size);
@@ -96,6 +105,8 @@ int blx__record_recover(const struct blx__item *item, char **ret_text)
 		has_changed = recover_job(record);
 	} else if (kind == BLX_RECORD_SERVICE) {
 		recover_service(record);
+	} else if (kind == BLX_RECORD_VM) {
+		has_changed = recover_vm(record);
 	} else {
 		recover_node(record);
 	}

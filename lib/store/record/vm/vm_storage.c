@@ -2,7 +2,6 @@
 #include "store/record/vm/vm_storage.h"
 
 #include "store/record/deployment/copy.h"
-#include "store/record/service/host_id.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/same.h"
 #include "store/record/vm/vm.h"
@@ -25,8 +24,7 @@ void blx__vm_storage_adopt(struct blx__vm *vm, const struct blx__service *servic
 		vm->storage.tracked |= vm->wanted == BLX_SERVICE_RUNNING;
 	} else if (service->seen == BLX_SERVICE_RUNNING ||
 		   (service->seen == BLX_SERVICE_STOPPED && !vm->storage.tracked)) {
-		/* A recovery has marked the host as a former one, but leaves volumes by name. */
-		blx__host_plain_name(service->seen_node, vm->storage.node);
+		set_node(vm->storage.node, service->seen_node);
 	}
 }
 

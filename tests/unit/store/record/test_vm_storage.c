@@ -46,13 +46,13 @@ Test(vm_storage, a_vm_of_an_earlier_release_belongs_to_its_last_node_and_gets_no
 	cr_assert(says("a", "is_last") && !says("b", "is_last") && !says("a", "may_create"));
 }
 
-Test(vm_storage, such_a_vm_of_a_backup_belongs_to_the_host_that_returns)
+Test(vm_storage, such_a_vm_of_a_backup_belongs_to_no_host_of_the_new_cluster)
 {
 	vm = (struct blx__vm){.wanted = BLX_SERVICE_RUNNING, .phase = BLX__VM_STARTING, .epoch = 7};
 	service = (struct blx__service){.seen_node = "a@former", .seen = BLX_SERVICE_STOPPED};
 	blx__vm_storage_adopt(&vm, &service);
 
-	cr_assert(says("a", "is_last") && !says("b", "is_last"));
+	cr_assert(!says("a", "is_last") && !says("b", "is_last") && !says("a", "may_create"));
 }
 
 Test(vm_storage, without_a_record_only_a_running_guest_shows_its_node)
