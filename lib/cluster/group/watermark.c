@@ -30,9 +30,22 @@ static bool file_read(struct blx__watermark *watermark)
 	int rv = bytes_read(watermark, watermark->bytes, sizeof watermark->bytes, &len);
 
 	return rv == 0 && len == sizeof watermark->bytes &&
-	       blx__load_u32(watermark->bytes + CRC_AT) ==
-		       blx__crc32c(0, watermark->bytes, CRC_AT) &&
-	       blx__load_u64(watermark->bytes) == watermark->system->info.identity->instance;
+	       blx__load_u32(watermark->bytes + CRC_AT) == blx__crc32c(0, watermark->bytes, CRC_AT);
+}
+
+static bool is_own(const struct blx__watermark *watermark)
+{
+	const struct blx__identity *identity = watermark->system->info.identity;
+
+	if (blx__load_u64(watermark->bytes) == identity->instance) {
+		return true;
+	}
+	blx__log(BLX__LOG_WARN, "node",
+		"%s replaces the watermark %s of another data directory. That is expected after a "
+		"join or a recovery; otherwise check the data directory, and give each member its "
+		"own watermark",
+		identity->name, watermark->path);
+	return false;
 }
 
 int blx__watermark_open(
@@ -48,7 +61,7 @@ int blx__watermark_open(
 	if (watermark->path == NULL) {
 		return BLX_ENOMEM;
 	}
-	if (file_read(watermark)) {
+	if (file_read(watermark) && is_own(watermark)) {
 		for (i = 0; i < BLX__GROUPS_MAX; i++) {
 			watermark->entries[i].term = blx__load_u64(watermark->bytes + 8 + 16 * i);
 			watermark->entries[i].index = blx__load_u64(watermark->bytes + 16 + 16 * i);
