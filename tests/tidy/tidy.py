@@ -22,7 +22,7 @@ ONLY_IN = {"raft.h": ("cluster/raft",), "cluster/raft/libraft.h": ("cluster/raft
 # libblixard-ops has its own copy of these.
 STATELESS = {f"core/base/{name}.h" for name in (
     "assert", "backoff", "base64", "c_locale", "clock", "disk_format", "error", "failover", "hash", "hex", "list",
-    "margin", "notify", "opts", "presence", "redact", "shorten", "source_digest", "spelling/near", "time",
+    "lazy_library", "margin", "notify", "opts", "presence", "redact", "shorten", "source_digest", "spelling/near", "time",
     "vip_name")} | {"client/kit/leave.h"}
 # These have or include struct blx__group, so no other header may pass them on.
 GROUP_STATE = re.compile(r"cluster/group/[\w/]*impl\.h")

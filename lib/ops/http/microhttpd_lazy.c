@@ -5,14 +5,13 @@
  * third of the time in which the command starts. The static library links it as usual.
  */
 #include "core/base/assert.h"
+#include "core/base/lazy_library.h"
 
-#include <dlfcn.h>
 #include <errno.h>
 #include <microhttpd.h>
 #include <pthread.h>
 #include <stdarg.h>
 #include <stdbool.h>
-#include <string.h>
 
 #define SONAME "libmicrohttpd.so.12"
 
@@ -35,24 +34,12 @@ static struct {
 	bool is_loaded;
 } mhd;
 
-static bool find(void *library, const char *name, void *ret_function)
-{
-	void *found = dlsym(library, name);
-
-	memcpy(ret_function, (const void *)&found, sizeof found);
-	return found != NULL;
-}
-
 static bool find_all(void)
 {
-	void *library = dlopen(SONAME, RTLD_NOW | RTLD_LOCAL);
-	bool ok;
+	void *library = blx__lazy_library_open(SONAME, BLX__MICROHTTPD_DIR "/" SONAME);
+	bool ok = library != NULL;
 
-	if (library == NULL) {
-		library = dlopen(BLX__MICROHTTPD_DIR "/" SONAME, RTLD_NOW | RTLD_LOCAL);
-	}
-	ok = library != NULL;
-#define FIND(name) ok = ok && find(library, "MHD_" #name, (void *)&mhd.name);
+#define FIND(name) ok = ok && blx__lazy_library_find(library, "MHD_" #name, (void *)&mhd.name);
 	FUNCTIONS(FIND)
 	return ok;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workload/host/check/http.h"
 
+#include "core/base/lazy_library.h"
 #include "core/base/mem.h"
 #include "core/os/address.h"
 #include "core/os/fd.h"
@@ -9,7 +10,6 @@
 
 #define CURL_DISABLE_TYPECHECK
 #include <curl/curl.h>
-#include <dlfcn.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
@@ -52,27 +52,16 @@ struct blx__http_client {
 
 /* ---- the client ----------------------------------------------------------------- */
 
-static bool find(void *library, const char *name, void *ret_function)
-{
-	void *found = dlsym(library, name);
-
-	memcpy(ret_function, (const void *)&found, sizeof found);
-	return found != NULL;
-}
-
 /* libcurl stays loaded and initialized, because the program may use it too. Before 7.84 its
  * initialization is not thread-safe. */
 static bool load(struct functions *curl)
 {
 	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-	void *library = dlopen(SONAME, RTLD_NOW | RTLD_LOCAL);
+	void *library = blx__lazy_library_open(SONAME, BLX__CURL_DIR "/" SONAME);
 	BLX__OPENSSL_ENTER(is_entered);
-	bool ok;
+	bool ok = library != NULL && is_entered;
 
-	library =
-		library != NULL ? library : dlopen(BLX__CURL_DIR "/" SONAME, RTLD_NOW | RTLD_LOCAL);
-	ok = library != NULL && is_entered;
-#define FIND(name) ok = ok && find(library, "curl_" #name, (void *)&curl->name);
+#define FIND(name) ok = ok && blx__lazy_library_find(library, "curl_" #name, (void *)&curl->name);
 	FUNCTIONS(FIND)
 	(void)pthread_mutex_lock(&lock);
 	ok = ok && curl->global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
