@@ -93,8 +93,7 @@ int blx__own_key(
 	int rv = blx__keypair_pin(files, dir, ret_pin, &why);
 
 	if (rv == BLX_ENOENT) {
-		/* A simulated file system has no other users. */
-		rv = files->ops->identify != NULL ? blx__dir_owner_check(dir, error) : 0;
+		rv = blx__dir_owner_check(files, dir, error);
 		return rv != 0 ? rv : blx__keypair_create(files, dir, ret_pin, error);
 	}
 	if (rv != 0) {

@@ -227,8 +227,7 @@ int blx__identity_lock(const struct blx__files *files, const char *dir, struct b
 	if (path == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "lock %s: out of memory", dir);
 	}
-	/* A simulated file system has no other users. */
-	rv = files->ops->identify != NULL ? blx__dir_owner_check(dir, error) : 0;
+	rv = blx__dir_owner_check(files, dir, error);
 	if (rv == 0) {
 		rv = files->ops->open(
 			files, path, BLX__OPEN_WRITE | BLX__OPEN_CREATE, &file, error);

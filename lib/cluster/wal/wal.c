@@ -427,14 +427,23 @@ void blx__wal_note_commit(struct blx__wal *wal, unsigned group, uint64_t index, 
 	PRE(!wal->closing);
 
 	wal->commits[group] = (struct blx__wal_commit){.index = index, .term = term};
-	wal->has_commits = wal->has_commits || index != 0;
+}
+
+static bool has_commits(const struct blx__wal *wal)
+{
+	for (unsigned i = 0; i < BLX__GROUPS_MAX; i++) {
+		if (wal->commits[i].index != 0) {
+			return true;
+		}
+	}
+	return false;
 }
 
 static void close_run(struct blx__work *work)
 {
 	struct blx__wal *wal = work->data;
 
-	if (!wal->dead && (wal->mark.lsn != wal->confirmed_lsn || wal->has_commits)) {
+	if (!wal->dead && (wal->mark.lsn != wal->confirmed_lsn || has_commits(wal))) {
 		memcpy(wal->mark.commits, wal->commits, sizeof wal->commits);
 		/* If this fails, the mark lags; that is allowed. */
 		(void)blx__wal_mark_write(&wal->mark, wal->confirmed_lsn, NULL);

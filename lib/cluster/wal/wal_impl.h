@@ -74,7 +74,6 @@ struct blx__wal {
 
 	struct blx__wal_mark mark; /* belongs to the disk thread while its job is busy */
 	struct blx__wal_commit commits[BLX__GROUPS_MAX]; /* for the last mark */
-	bool has_commits;
 	struct blx__wal_job mark_job;
 	struct blx__timer mark_timer;
 	bool mark_armed;

@@ -52,11 +52,15 @@ static bool has_own_file(const char *dir, const char *name)
 	return has;
 }
 
-int blx__dir_owner_check(const char *dir, blx_error *error)
+int blx__dir_owner_check(const struct blx__files *files, const char *dir, blx_error *error)
 {
-	BLX__CLEANUP_FREE char *path = blx__strjoin(dir, "/", "member.json");
+	BLX__CLEANUP_FREE char *path = NULL;
 	struct stat info;
 
+	if (files->ops->identify == NULL) {
+		return 0; /* a simulated file system has no other users */
+	}
+	path = blx__strjoin(dir, "/", "member.json");
 	if (path == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "use %s: out of memory", dir);
 	}

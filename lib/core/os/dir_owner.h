@@ -5,9 +5,10 @@
 #define BLX_SYS_DIR_OWNER_H
 
 #include "core/base/error.h"
+#include "core/os/files.h"
 
 /* Returns BLX_EPERM if the member in the directory is another user's. The member's user is the
  * owner of member.json, and not of the directory. Blocks. */
-int blx__dir_owner_check(const char *dir, blx_error *error);
+int blx__dir_owner_check(const struct blx__files *files, const char *dir, blx_error *error);
 
 #endif

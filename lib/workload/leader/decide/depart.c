@@ -10,6 +10,7 @@
 #include "workload/leader/decide/deciders.h"
 #include "placement/reserve.h"
 #include "store/kv/path.h"
+#include "store/kv/txn_child.h"
 #include "store/record/service/data_define.h"
 #include "store/record/service/host_id.h"
 #include "store/record/table/fields.h"
@@ -33,15 +34,6 @@ static int delete_read(struct blx__txn *txn, const struct blx__key *key, uint64_
 	rv = blx__txn_add(txn, &line);
 	line.kind = BLX__TXN_DELETE;
 	line.revision = 0;
-	return rv != 0 ? rv : blx__txn_add(txn, &line);
-}
-
-static int delete_below(struct blx__txn *txn, const char *dir, const char *name)
-{
-	struct blx__key key;
-	int rv = blx__key_child("depart", dir, name, &key, NULL);
-	struct blx__txn_line line = {.kind = BLX__TXN_DELETE, .key = key.bytes, .key_len = key.len};
-
 	return rv != 0 ? rv : blx__txn_add(txn, &line);
 }
 
@@ -249,7 +241,7 @@ static int end_node(const struct blx__scene_node *node, struct blx__txn *txn)
 	if (rv == 0) {
 		rv = delete_read(txn, &key, node->revision);
 	}
-	return rv != 0 ? rv : delete_below(txn, BLX__CAPACITY_DIR, node->name);
+	return rv != 0 ? rv : blx__txn_delete_child(txn, BLX__CAPACITY_DIR, node->name);
 }
 
 /* Reservations are what clients have stored, so a recovery keeps those of a host that returns. */
@@ -276,7 +268,7 @@ static void look_at(struct blx__scene *scene, const struct blx__scene_node *node
 		return;
 	}
 	if (ended == 0 && scene->has_unit_reports) { /* it must not count for another host */
-		blx__hand_note(&hand, delete_below(&hand.txn, BLX__UNITS_DIR, node->name));
+		blx__hand_note(&hand, blx__txn_delete_child(&hand.txn, BLX__UNITS_DIR, node->name));
 	}
 	if (ended == 0 && hand.code == 0 && has_successor(scene, node)) {
 		hand_over(&hand, node);

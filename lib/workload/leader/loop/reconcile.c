@@ -10,6 +10,7 @@
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/health.h"
 #include "store/kv/path.h"
+#include "store/kv/txn_child.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/replace.h"
 #include "store/record/table/structs.h"
@@ -159,18 +160,8 @@ static int64_t kept_ago_ns(const char *name, void *data)
 
 /* ---- nodes ---------------------------------------------------------------------- */
 
-/* The report on units ends with its member, because a new member of that name writes the same key
- * before it has the node. */
-static int delete_report(struct blx__txn *txn, const char *name)
-{
-	struct blx__key key;
-	int rv = blx__key_child("a report", BLX__UNITS_DIR, name, &key, NULL);
-	struct blx__txn_line line = {.kind = BLX__TXN_DELETE, .key = key.bytes, .key_len = key.len};
-
-	return rv != 0 ? rv : blx__txn_add(txn, &line);
-}
-
-/* Replaces the record that was read. */
+/* Replaces the record that was read. The report on units ends with its member, because a new member
+ * of that name writes the same key before it has the node. */
 static void submit_record(struct blx__reconcile *reconcile, const char *name,
 	const struct blx__host *info, uint64_t revision)
 {
@@ -183,7 +174,7 @@ static void submit_record(struct blx__reconcile *reconcile, const char *name,
 	reconcile->under_way +=
 		blx__key_child(of->what, of->dir, name, &key, NULL) == 0 &&
 		blx__record_replace(&txn, of, info, key.bytes, key.len, revision) == 0 &&
-		(!ends_report || delete_report(&txn, name) == 0) &&
+		(!ends_report || blx__txn_delete_child(&txn, BLX__UNITS_DIR, name) == 0) &&
 		reconcile->ops->submit(&txn, "", reconcile->data);
 	blx__txn_finish(&txn);
 }
