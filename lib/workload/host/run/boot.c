@@ -17,6 +17,7 @@
 
 #define ID_MASK        ((UINT64_C(1) << 52) - 1)
 
+/* A damaged file ends no boot. */
 static int read_ended(struct blx__boot *boot)
 {
 	char *text = NULL;
@@ -29,7 +30,7 @@ static int read_ended(struct blx__boot *boot)
 		boot->ended = *end == '\n' && id > 0 ? id : 0;
 	}
 	blx__private_free(text);
-	return rv == BLX_ENOENT ? 0 : rv;
+	return rv == BLX_ENOENT || rv == BLX_ECORRUPT ? 0 : rv;
 }
 
 /* ret_ids: the directory and the namespace. A simulated host has only one of each. */

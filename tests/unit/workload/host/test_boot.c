@@ -109,7 +109,7 @@ Test(boot, one_that_has_ended_is_known_to_the_next_and_never_returns)
 
 Test(boot, a_damaged_file_ends_no_boot)
 {
-	static const char *const texts[] = {"", "12", "-5\n", "x\n", "12x\n"};
+	static const char *const texts[] = {"", "12", "-5\n", "x\n", "12x\n", "\xff\xfe\n"};
 
 	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
 		scratch_write(&original, "boot-ended", texts[i], strlen(texts[i]));
