@@ -213,8 +213,9 @@ static int salt_derive(struct blx__bundle *bundle)
 	return rv;
 }
 
-/* Whether names and addresses are valid is checked when the cluster is founded. */
-static int bundle_parse(json_t *root, struct blx__bundle *bundle)
+/* Whether names and addresses are valid is checked when the cluster is founded. *ret_why is
+ * the cause of BLX_ECORRUPT, and has no value of the file. */
+static int bundle_parse(json_t *root, struct blx__bundle *bundle, const char **ret_why)
 {
 	const char *secret;
 	const char *key = NULL;
@@ -223,6 +224,7 @@ static int bundle_parse(json_t *root, struct blx__bundle *bundle)
 	int format;
 	size_t i;
 
+	*ret_why = "it needs the integer format, the strings cluster, name and secret, and members";
 	if (json_unpack(root, "{s:i, s:s, s:s, s:o, s:s, s?:s}", "format", &format, "cluster",
 		    &bundle->cluster, "name", &bundle->name, "members", &members, "secret", &secret,
 		    "key", &key) != 0) {
@@ -231,9 +233,13 @@ static int bundle_parse(json_t *root, struct blx__bundle *bundle)
 	if (format != FORMAT && format != FORMAT_SALTED) {
 		return BLX_EVERSION;
 	}
-	if (json_array_size(members) == 0 || json_array_size(members) > BLX__FOUNDERS_MAX ||
-		strlen(secret) != SECRET_SIZE - 1 ||
+	*ret_why = "its secret is not valid";
+	if (strlen(secret) != SECRET_SIZE - 1 ||
 		!blx__base64_get(secret, BLX__SECRET_LEN, bundle->secret)) {
+		return BLX_ECORRUPT;
+	}
+	*ret_why = "its list of members is not valid";
+	if (json_array_size(members) == 0 || json_array_size(members) > BLX__FOUNDERS_MAX) {
 		return BLX_ECORRUPT;
 	}
 	json_array_foreach(members, i, entry)
@@ -246,6 +252,7 @@ static int bundle_parse(json_t *root, struct blx__bundle *bundle)
 	if ((format == FORMAT_SALTED || bundle->count == 1) && salt_derive(bundle) != 0) {
 		return BLX_ENOMEM;
 	}
+	*ret_why = "its key is not valid";
 	return key != NULL ? blx__keypair_parse(key, &bundle->key, NULL) : 0;
 }
 
@@ -266,6 +273,7 @@ static int file_read(
 int blx__bundle_read(const struct blx__files *files, const char *path,
 	struct blx__bundle *ret_bundle, blx_error *error)
 {
+	const char *why = "it is not JSON";
 	char *text;
 	int rv = file_read(files, path, &text, error);
 
@@ -274,15 +282,19 @@ int blx__bundle_read(const struct blx__files *files, const char *path,
 	}
 	*ret_bundle = (struct blx__bundle){.root = blx__json_loads(text, 0)};
 	blx__private_free(text);
-	rv = ret_bundle->root != NULL ? bundle_parse(ret_bundle->root, ret_bundle) : BLX_ECORRUPT;
+	rv = ret_bundle->root != NULL ? bundle_parse(ret_bundle->root, ret_bundle, &why)
+				      : BLX_ECORRUPT;
 	if (rv == 0) {
 		return 0;
 	}
 	blx__bundle_finish(ret_bundle);
-	return blx__error_set(error, rv, "read %s: %s", path,
-		rv == BLX_EVERSION ? "written by a newer version: upgrade this host"
-		: rv == BLX_ENOMEM ? "out of memory"
-				   : "not a file of \"blixard cluster init --bundle\"");
+	if (rv == BLX_EVERSION || rv == BLX_ENOMEM) {
+		return blx__error_set(error, rv, "read %s: %s", path,
+			rv == BLX_ENOMEM ? "out of memory"
+					 : "written by a newer version: upgrade this host");
+	}
+	return blx__error_set(error, rv,
+		"read %s: not a file of \"blixard cluster init --bundle\": %s", path, why);
 }
 
 struct blx__found_opts blx__bundle_founding(const struct blx__bundle *bundle)

@@ -124,5 +124,7 @@ Test(bundle, another_file_is_not_taken_for_one, .init = begin, .fini = end)
 	for (i = 0; i < sizeof texts / sizeof texts[0]; i++) {
 		cr_assert_eq(blx__private_write(dirs.env.files, dirs.root, "x", texts[i], NULL), 0);
 		cr_assert_eq(read_one("x", &bundle), BLX_ECORRUPT, "%s", texts[i]);
+		cr_assert_eq(strstr(error.message, "it is not JSON") != NULL, i < 2, "%s",
+			error.message);
 	}
 }
