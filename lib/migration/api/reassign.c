@@ -21,6 +21,7 @@ struct reassignment {
 	const char *from;
 	uint64_t until_ns;
 	char to[BLX_NAME_SIZE];
+	int64_t request; /* set by the change; 0: the service is to stop */
 };
 
 static int check(
@@ -106,7 +107,7 @@ static int find_place(struct reassignment *what, blx_error *error)
  * longer be running it. */
 static int change(void *record, int exists, void *data, blx_error *error)
 {
-	const struct reassignment *what = data;
+	struct reassignment *what = data;
 	struct blx__service *service = record;
 	int rv = exists ? check(what, service, error) : blx__service_absent(error, what->name);
 
@@ -114,6 +115,9 @@ static int change(void *record, int exists, void *data, blx_error *error)
 		blx__service_revoke(service);
 		memcpy(service->prefer, what->to, sizeof service->prefer);
 		(void)blx__service_explain(service, BLX_REASON_NONE, "");
+		what->request = service->wanted == BLX_SERVICE_RUNNING
+					? blx__service_add_request(service)
+					: 0;
 	}
 	return rv;
 }
@@ -147,5 +151,6 @@ int blx_service_reassign(blx_client *client, const char *name, const char *old_n
 		return blx__consensus_failed(rv, error);
 	}
 	BLX__WRITTEN();
+	wait.request = what.request;
 	return opts.wait ? blx__service_wait_after(client, &wait, error) : 0;
 }

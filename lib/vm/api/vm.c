@@ -13,6 +13,7 @@
 #include "core/base/texts.h"
 #include "workload/api/service.h"
 #include "store/record/vm/vm.h"
+#include "store/record/service/outcome.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -22,11 +23,10 @@ struct wish {
 	blx_vm_opts opts;
 	union blx__definition *definition; /* owned; NULL: none */
 	uint64_t until_ns;
-	int64_t restart; /* number of the restart, set by the change; 0: none */
+	blx__change_fn *change;
+	int wanted;
+	int64_t request; /* that the change has made or found open; 0: none */
 };
-
-/* Returns BLX__AWAIT_PENDING while the VM has not reached the state. */
-typedef int judge_fn(const struct wish *wish, const struct blx__vm *vm, blx_error *error);
 
 void blx_vm_opts_init(blx_vm_opts *opts)
 {
@@ -79,6 +79,7 @@ static int change_stop(void *record, int exists, void *data, blx_error *error)
 		return 1;
 	}
 	vm->wanted = BLX_SERVICE_STOPPED;
+	(void)blx__requests_add(&vm->requests, vm->wanted);
 	return 0;
 }
 
@@ -94,41 +95,61 @@ static int change_restart(void *record, int exists, void *data, blx_error *error
 		return blx__error_set(
 			error, BLX_ECONFLICT, "restart %s: it is stopped; start it", wish->name);
 	}
-	wish->restart = ++vm->restart;
+	vm->restart++;
+	(void)blx__requests_add(&vm->requests, vm->wanted);
 	return 0;
+}
+
+static int change_and_note(void *record, int exists, void *data, blx_error *error)
+{
+	const struct blx__vm *vm = record;
+	struct wish *wish = data;
+	int rv = wish->change(record, exists, wish, error);
+
+	wish->request = blx__requests_open(&vm->requests, wish->wanted);
+	return rv;
 }
 
 /* ---- waiting -------------------------------------------------------------------- */
 
-static int judge_runs(const struct wish *wish, const struct blx__vm *vm, blx_error *error)
+static int tell_outcome(
+	const struct wish *wish, const struct blx__outcome *outcome, blx_error *error)
 {
-	bool is_over = vm->wanted == BLX_SERVICE_RUNNING
-			       ? vm->phase == BLX__VM_STARTED && vm->restarted >= wish->restart
-			       : blx__vm_is_at_rest(vm);
-
-	if (!is_over || vm->state == BLX_VM_STARTING || vm->state == BLX_VM_STOPPING) {
+	switch (outcome->result) {
+	case BLX__RESULT_DONE:
+		return 0;
+	case BLX__RESULT_FAILED:
+		return outcome->reason == BLX_REASON_NO_PLACE
+			       ? blx__error_set(error, BLX_ENOPLACE, "%s", outcome->cause)
+			       : blx__error_set(error, BLX_EFAILED, BLX__TEXT_VM_START_FAILED "%s",
+					 outcome->cause);
+	case BLX__RESULT_OVERRULED:
+		return wish->wanted == BLX_SERVICE_RUNNING
+			       ? blx__error_set(error, BLX_ECONFLICT,
+					 "start %s: it was stopped meanwhile", wish->name)
+			       : blx__error_set(error, BLX_ECONFLICT,
+					 "stop %s: it was started again", wish->name);
+	default:
 		return BLX__AWAIT_PENDING;
 	}
-	if (vm->state == BLX_VM_RUNNING) {
-		return 0;
-	}
-	if (vm->state != BLX_VM_FAILED) {
-		return blx__error_set(
-			error, BLX_ECONFLICT, "start %s: it was stopped meanwhile", wish->name);
-	}
-	return vm->reason == BLX_REASON_NO_PLACE
-		       ? blx__error_set(error, BLX_ENOPLACE, "%s", vm->detail)
-		       : blx__error_set(
-				 error, BLX_EFAILED, BLX__TEXT_VM_START_FAILED "%s", vm->detail);
 }
 
-static int judge_rests(const struct wish *wish, const struct blx__vm *vm, blx_error *error)
+static int judge(const struct wish *wish, struct blx__vm *vm, bool is_ready, blx_error *error)
 {
-	if (vm->wanted == BLX_SERVICE_RUNNING) {
-		return blx__error_set(
-			error, BLX_ECONFLICT, "stop %s: it was started again", wish->name);
+	const struct blx__outcome *stored;
+	struct blx__outcome present;
+
+	if (wish->request == 0) {
+		blx__vm_judge(vm, wish->wanted, is_ready, &present);
+		return tell_outcome(wish, &present, error);
 	}
-	return blx__vm_is_at_rest(vm) ? 0 : BLX__AWAIT_PENDING;
+	if (blx__requests_last(&vm->requests) < wish->request) {
+		return blx__error_set(
+			error, BLX_ECONFLICT, "%s: its record was replaced meanwhile", wish->name);
+	}
+	blx__vm_add_outcomes_v5(vm, is_ready);
+	stored = blx__requests_find(&vm->requests, wish->request);
+	return stored != NULL ? tell_outcome(wish, stored, error) : BLX__AWAIT_PENDING;
 }
 
 static void tell(const struct wish *wish, const struct blx__vm *vm, uint64_t revision)
@@ -145,7 +166,6 @@ static void tell(const struct wish *wish, const struct blx__vm *vm, uint64_t rev
 
 struct look {
 	const struct wish *wish; /* borrowed */
-	judge_fn *judge;
 	struct blx__vm vm;
 };
 
@@ -171,10 +191,7 @@ static int check(struct blx__await *await, blx_error *error)
 	blx__await_record(await, BLX_RECORD_VM, wish->name, revision);
 	verdict = blx__verdict_read_vm(&reader, vm, cause);
 	blx__verdict_reader_finish(&reader);
-	rv = look->judge(wish, vm, error);
-	if (rv == 0 && vm->wanted == BLX_SERVICE_RUNNING && verdict != BLX_VERDICT_READY) {
-		rv = BLX__AWAIT_PENDING;
-	}
+	rv = judge(wish, vm, verdict == BLX_VERDICT_READY, error);
 	if (rv == BLX__AWAIT_PENDING) {
 		(void)blx__error_set(error, BLX_ETIMEOUT,
 			"%s: not finished in time%s%s; the attempt continues", wish->name,
@@ -184,7 +201,7 @@ static int check(struct blx__await *await, blx_error *error)
 	return rv;
 }
 
-static int wait_for(blx_client *client, const struct wish *wish, judge_fn *judge, blx_error *error)
+static int wait_for(blx_client *client, const struct wish *wish, blx_error *error)
 {
 	BLX__CLEANUP_FREE struct look *look = blx__calloc(1, sizeof *look);
 	struct blx__await await = {.client = client,
@@ -198,7 +215,6 @@ static int wait_for(blx_client *client, const struct wish *wish, judge_fn *judge
 		return blx__error_set(error, BLX_ENOMEM, "wait: out of memory");
 	}
 	look->wish = wish;
-	look->judge = judge;
 	rv = blx__await(&await, error);
 	if (blx__is_no_agreement(rv)) {
 		blx__error_outcome(error, BLX_OUTCOME_UNKNOWN);
@@ -233,7 +249,9 @@ static int want(blx_client *client, const char *name, const blx_vm_opts *opts,
 {
 	BLX__WRITES(error);
 
-	struct wish wish = {.name = name};
+	struct wish wish = {.name = name,
+		.change = change,
+		.wanted = change == change_stop ? BLX_SERVICE_STOPPED : BLX_SERVICE_RUNNING};
 	blx_error why = BLX_ERROR_INIT;
 	int rv;
 
@@ -244,7 +262,7 @@ static int want(blx_client *client, const char *name, const blx_vm_opts *opts,
 	rv = change == change_start ? check_start(client, &wish, &why) : 0;
 	if (rv == 0) {
 		rv = blx__record_change(
-			client, BLX_RECORD_VM, name, wish.until_ns, change, &wish, &why);
+			client, BLX_RECORD_VM, name, wish.until_ns, change_and_note, &wish, &why);
 	}
 	blx__free(wish.definition);
 	if (rv != 0) {
@@ -253,9 +271,7 @@ static int want(blx_client *client, const char *name, const blx_vm_opts *opts,
 		return rv;
 	}
 	BLX__WRITTEN();
-	return wish.opts.wait ? wait_for(client, &wish,
-					change == change_stop ? judge_rests : judge_runs, error)
-			      : 0;
+	return wish.opts.wait ? wait_for(client, &wish, error) : 0;
 }
 
 int blx_vm_start(blx_client *client, const char *name, const blx_vm_opts *opts, blx_error *error)

@@ -13,6 +13,7 @@
 #include "workload/define/kinds.h"
 #include "workload/leader/decide/hand.h"
 #include "store/record/service/unit_report.h"
+#include "store/record/service/outcome.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -32,7 +33,8 @@ struct wish {
 	const char *name;
 	const char *node; /* NULL: any */
 	bool is_forced;
-	int64_t restart; /* number of the restart, set by the change */
+	blx__change_fn *change;
+	int64_t request; /* that the change has made or found open; 0: none */
 };
 
 static int change_start(void *record, int exists, void *data, blx_error *error)
@@ -106,8 +108,19 @@ static int change_restart(void *record, int exists, void *data, blx_error *error
 			error, BLX_ECONFLICT, "restart %s: it is stopped; start it", wish->name);
 	}
 	blx__service_forgive(service);
-	wish->restart = ++service->restart;
+	service->restart++;
+	(void)blx__service_add_request(service);
 	return 0;
+}
+
+static int change_and_note(void *record, int exists, void *data, blx_error *error)
+{
+	const struct blx__service *service = record;
+	struct wish *wish = data;
+	int rv = wish->change(record, exists, wish, error);
+
+	wish->request = blx__requests_open(&service->requests, service->wanted);
+	return rv;
 }
 
 /* In a cluster of an older version no start waits for gates, and no record has their digest. */
@@ -183,7 +196,7 @@ static int want(blx_client *client, const char *name, const blx_service_opts *us
 	BLX__WRITES(error);
 
 	struct blx__service_wait wait = {.name = name, .end = end};
-	struct wish wish = {.name = name};
+	struct wish wish = {.name = name, .change = change};
 	blx_service_opts opts;
 	blx_error why = BLX_ERROR_INIT;
 	int rv;
@@ -211,14 +224,15 @@ static int want(blx_client *client, const char *name, const blx_service_opts *us
 	}
 	wish.is_forced = opts.force && client != NULL && may_wait_for_gates(client, wait.until_ns);
 	rv = blx__record_change(
-		client, BLX_RECORD_SERVICE, name, wait.until_ns, change, &wish, &why);
+		client, BLX_RECORD_SERVICE, name, wait.until_ns, change_and_note, &wish, &why);
 	if (rv != 0) {
 		(void)blx__consensus_failed(rv, &why);
 		blx__error_copy(error, &why);
 		return rv;
 	}
 	BLX__WRITTEN();
-	wait.restart = wish.restart;
+	wait.request = wish.request;
+	wait.is_restart = change == change_restart;
 	return opts.wait ? blx__service_wait_after(client, &wait, error) : 0;
 }
 

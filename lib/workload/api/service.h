@@ -12,7 +12,10 @@ enum blx__service_end { BLX__SERVICE_RUNS, BLX__SERVICE_RESTS, BLX__SERVICE_MOVE
 struct blx__service_wait {
 	const char *name;
 	enum blx__service_end end;
-	int64_t restart;  /* number of the requested restart; 0: none */
+	/* The request whose outcome ends the wait (service/outcome.h). 0: the call has made none,
+	 * and waits for the state. */
+	int64_t request;
+	bool is_restart;
 	const char *from; /* RUNS: on any node but this; NULL: on any node */
 	const char *id;   /* MOVED: id of the migration; name may be unknown */
 	uint64_t until_ns;
@@ -26,6 +29,10 @@ int blx__service_wait(blx_client *client, const struct blx__service_wait *wait, 
  * time, the outcome of the write is unknown. */
 int blx__service_wait_after(
 	blx_client *client, const struct blx__service_wait *wait, blx_error *error);
+
+/* Add the outcomes that a cluster below version 6 does not store. is_ready: by the verdict. */
+void blx__service_add_outcomes_v5(struct blx__service *service, bool is_ready, bool is_restart);
+void blx__vm_add_outcomes_v5(struct blx__vm *vm, bool is_ready);
 
 int blx__service_absent(blx_error *error, const char *name);
 

@@ -3,7 +3,7 @@
 #include "client/kit/change.h"
 #include "client/kit/load.h"
 #include "client/kit/verdict.h"
-#include "store/record/service/definition.h"
+#include "store/record/service/outcome.h"
 #include "store/record/table/public.h"
 #include "workload/api/service.h"
 #include "core/base/error.h"
@@ -27,77 +27,63 @@ struct look {
 
 /* ---- waiting for a service ------------------------------------------------------- */
 
-/* The record tells of a refused restart only for a second, and then of the old process. The request
- * has reset the count of failures. */
-static int judge_restarted(
-	const struct blx__service_wait *wait, const struct blx__service *service, blx_error *error)
+static int tell_outcome(
+	const struct blx__service_wait *wait, const struct blx__outcome *outcome, blx_error *error)
 {
-	if (service->failures == 0 || !blx__service_is_restart_pending(service)) {
+	switch (outcome->result) {
+	case BLX__RESULT_DONE:
 		return 0;
-	}
-	return blx__error_set(error, BLX_EFAILED,
-		"%s on %s: it has failed, and still needs a restart; see the member's log there",
-		wait->name, service->owner);
-}
-
-static int judge_runs(
-	const struct blx__service_wait *wait, const struct look *look, blx_error *error)
-{
-	const struct blx__service *service = &look->service;
-	bool restarted = service->restarted >= wait->restart;
-
-	if (wait->from != NULL && strcmp(service->owner, wait->from) == 0) {
-		return BLX__AWAIT_PENDING; /* this replica does not have the change yet */
-	}
-	if (service->state == BLX_SERVICE_RUNNING && look->verdict == BLX_VERDICT_READY &&
-		restarted) {
-		return wait->restart != 0 ? judge_restarted(wait, service, error) : 0;
-	}
-	if (service->owner[0] != '\0' && service->seen == BLX_SERVICE_FAILED && restarted) {
-		return blx__error_set(error, BLX_EFAILED, "%s on %s: %s", wait->name,
-			service->owner, look->cause);
-	}
-	if (service->owner[0] == '\0' &&
-		(service->reason == BLX_REASON_NO_PLACE || service->reason == BLX_REASON_NO_DATA)) {
-		return blx__error_set(error, BLX_ENOPLACE, "%s: %s", wait->name, service->detail);
-	}
-	return BLX__AWAIT_PENDING;
-}
-
-static int judge_rests(const struct blx__service *service)
-{
-	/* The host must have reported the stop, and the leader must have finished its own
-	 * updates. */
-	return blx__service_has_ended(service) && service->node[0] == '\0' &&
-			       service->state == BLX_SERVICE_STOPPED
-		       ? 0
-		       : BLX__AWAIT_PENDING;
-}
-
-static bool is_overruled(const struct blx__service_wait *wait, const struct blx__service *service)
-{
-	return wait->end != BLX__SERVICE_MOVED &&
-	       (service->wanted == BLX_SERVICE_RUNNING) != (wait->end == BLX__SERVICE_RUNS);
-}
-
-/* Ends a wait whose request a later one has undone. The read is linearizable, because a call that
- * had nothing to write may see a record from before the request. It replaces look->service. */
-static int judge_overruled(blx_client *client, struct look *look, blx_error *error)
-{
-	const struct blx__service_wait *wait = look->wait;
-	int rv;
-
-	blx__record_clear(BLX_RECORD_SERVICE, &look->service);
-	rv = blx__record_load_consistent(client, BLX_RECORD_SERVICE, wait->name,
-		blx__left_ms(wait->until_ns), &look->service, NULL, error);
-	if (rv != 0) {
-		return rv;
-	}
-	if (!is_overruled(wait, &look->service)) {
+	case BLX__RESULT_FAILED:
+		return outcome->node[0] == '\0'
+			       ? blx__error_set(
+					 error, BLX_ENOPLACE, "%s: %s", wait->name, outcome->cause)
+			       : blx__error_set(error, BLX_EFAILED, "%s on %s: %s", wait->name,
+					 outcome->node, outcome->cause);
+	case BLX__RESULT_OVERRULED:
+		return blx__error_set(error, BLX_ECONFLICT, "%s: %s", wait->name,
+			outcome->last == 0 && wait->request != 0
+				? "later requests have replaced this one"
+			: wait->end == BLX__SERVICE_RUNS ? "it was stopped meanwhile"
+							 : "it was started again");
+	default:
 		return BLX__AWAIT_PENDING;
 	}
-	return blx__error_set(error, BLX_ECONFLICT, "%s: it was %s", wait->name,
-		wait->end == BLX__SERVICE_RUNS ? "stopped meanwhile" : "started again");
+}
+
+static int judge_request(struct look *look, blx_error *error)
+{
+	const struct blx__service_wait *wait = look->wait;
+	struct blx__service *service = &look->service;
+	bool is_ready = look->verdict == BLX_VERDICT_READY;
+	const struct blx__outcome *stored;
+	struct blx__outcome present;
+
+	if (wait->request == 0) {
+		blx__service_judge(service,
+			wait->end == BLX__SERVICE_RUNS ? BLX_SERVICE_RUNNING : BLX_SERVICE_STOPPED,
+			is_ready, &present);
+		return tell_outcome(wait, &present, error);
+	}
+	if (blx__requests_last(&service->requests) < wait->request) {
+		return blx__error_set(
+			error, BLX_ECONFLICT, "%s: its record was replaced meanwhile", wait->name);
+	}
+	blx__service_add_outcomes_v5(service, is_ready, wait->is_restart);
+	stored = blx__requests_find(&service->requests, wait->request);
+	if (stored == NULL || (wait->from != NULL && stored->result == BLX__RESULT_DONE &&
+				      strcmp(service->owner, wait->from) == 0)) {
+		return BLX__AWAIT_PENDING;
+	}
+	return tell_outcome(wait, stored, error);
+}
+
+/* Returns whether the record may be from before the call. A call that had nothing to write can see
+ * such a record. */
+static bool may_be_old(const struct blx__service_wait *wait, const struct blx__service *service)
+{
+	return wait->request != 0 ? blx__requests_last(&service->requests) < wait->request
+				  : (service->wanted == BLX_SERVICE_RUNNING) !=
+					    (wait->end == BLX__SERVICE_RUNS);
 }
 
 /* ---- waiting for a migration ----------------------------------------------------- */
@@ -189,6 +175,12 @@ static int read_all(blx_client *client, const struct blx__service_wait *wait, st
 	opts.timeout_ms = blx__left_ms(wait->until_ns);
 	rv = blx__record_load(client, BLX_RECORD_SERVICE, name, &opts, &look->service,
 		&look->service_revision, &why);
+	if (rv == 0 && id == NULL && may_be_old(wait, &look->service)) {
+		blx__record_clear(BLX_RECORD_SERVICE, &look->service);
+		rv = blx__record_load_consistent(client, BLX_RECORD_SERVICE, name,
+			blx__left_ms(wait->until_ns), &look->service, &look->service_revision,
+			&why);
+	}
 	if (rv == 0 || (rv == BLX_ENOENT && id != NULL)) {
 		return 0;
 	}
@@ -209,19 +201,6 @@ static void read_verdict(blx_client *client, struct look *look)
 				: blx__service_verdict(&look->service, NULL, 0, look->cause);
 	}
 	blx__verdict_reader_finish(&reader);
-}
-
-static int judge(blx_client *client, const struct blx__service_wait *wait, struct look *look,
-	blx_error *error)
-{
-	switch (wait->end) {
-	case BLX__SERVICE_RUNS:
-		return judge_runs(wait, look, error);
-	case BLX__SERVICE_RESTS:
-		return judge_rests(&look->service);
-	default:
-		return judge_moved(client, wait, look, error);
-	}
 }
 
 static void tell(const struct blx__service_wait *wait, const struct look *look)
@@ -270,10 +249,8 @@ static int check(struct blx__await *await, blx_error *error)
 	}
 	if (rv == 0) {
 		read_verdict(await->client, look);
-		rv = judge(await->client, wait, look, error);
-	}
-	if (rv == BLX__AWAIT_PENDING && is_overruled(wait, &look->service)) {
-		rv = judge_overruled(await->client, look, error);
+		rv = wait->end == BLX__SERVICE_MOVED ? judge_moved(await->client, wait, look, error)
+						     : judge_request(look, error);
 	}
 	if (rv == BLX__AWAIT_PENDING) {
 		set_late(wait, look, error);

@@ -19,4 +19,7 @@ int blx__service_unit_check(const char *name, const struct blx__service *service
 /* Asks for a start or a stop in the record. wanted is Running or Stopped. */
 void blx__service_set_wanted(struct blx__service *service, int wanted);
 
+/* Numbers a request for the wanted state (service/outcome.h). Returns the number. */
+int64_t blx__service_add_request(struct blx__service *service);
+
 #endif

@@ -18,6 +18,7 @@
 #include "store/record/table/value.h"
 #include "workload/define/edit.h"
 #include "workload/leader/decide/hand.h"
+#include "store/record/service/outcome.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -125,9 +126,16 @@ bool blx__service_definition_take(const char *name, const struct blx__service *f
 	return is_same_unit || blx__service_is_at_rest(service);
 }
 
+int64_t blx__service_add_request(struct blx__service *service)
+{
+	service->killed = 0; /* that concerns an earlier stop */
+	return blx__requests_add(&service->requests, service->wanted);
+}
+
 void blx__service_set_wanted(struct blx__service *service, int wanted)
 {
 	service->wanted = wanted;
+	(void)blx__service_add_request(service);
 	if (wanted == BLX_SERVICE_STOPPED) {
 		memset(service->prefer, 0,
 			sizeof service->prefer); /* of a start that never happened */

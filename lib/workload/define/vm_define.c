@@ -9,6 +9,7 @@
 #include "store/record/table/defined.h"
 #include "store/record/vm/vm.h"
 #include "store/record/vm/vm_storage.h"
+#include "store/record/service/outcome.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -25,6 +26,7 @@ void blx__vm_set_running(struct blx__vm *vm, const blx_vm_opts *opts)
 	char host[BLX_NAME_SIZE] = "";
 
 	vm->wanted = BLX_SERVICE_RUNNING;
+	(void)blx__requests_add(&vm->requests, vm->wanted);
 	(void)snprintf(vm->prefer, sizeof vm->prefer, "%s", opts->node != NULL ? opts->node : "");
 	vm->forced = opts->force != 0;
 	if (opts->by != NULL) {
@@ -123,8 +125,9 @@ static int merge_into(struct blx__edit *edit, union blx__definition *records, bl
 	}
 	*vm = *before;
 	merge(from, before, vm);
-	if (wanted == BLX_SERVICE_STOPPED) {
+	if (wanted == BLX_SERVICE_STOPPED && vm->wanted == BLX_SERVICE_RUNNING) {
 		vm->wanted = BLX_SERVICE_STOPPED;
+		(void)blx__requests_add(&vm->requests, vm->wanted);
 	} else if (wanted == BLX_SERVICE_RUNNING && vm->wanted != BLX_SERVICE_RUNNING) {
 		if (!blx__vm_is_at_rest(vm)) {
 			return blx__error_set(error, BLX_ECONFLICT,

@@ -18,7 +18,7 @@ static const char *const seen_fields[] = {"state", "timestamp", "seen", "seen_at
 	"detail", "failures", "failed_at", "failures_before", "restarted", "started_with", "left",
 	"readiness", "loopback_only", "unreachable_ports", "inputs_digest", "inputs_changed",
 	"waiver", "job_state", "job_exit", "data_stamp", "data_nodes", "data_accepted",
-	"fence_agreed", "fence_epoch", NULL};
+	"fence_agreed", "fence_epoch", "killed", "outcomes", NULL};
 static const char *const source_fields[] = {"source_key", "booted", "sizes", "copied", "total",
 	"precopied", "sent", "cold", "copy_error", "source_process", "continued", "rebooted", NULL};
 static const char *const target_fields[] = {"answer", "answer_reason", "target_key", "address",

@@ -13,6 +13,7 @@
 #define CHECK   struct blx__check
 #define DATA    struct blx__data
 #define STAMP   struct blx__data_stamp
+#define OUTCOME struct blx__outcome
 
 /* ---- parts ---------------------------------------------------------------------- */
 
@@ -144,6 +145,28 @@ const char *const blx__reason_names[] = {"None", "NoPlace", "OutOfMemory", "Unit
 	"CheckFailed", "DependencyPending", "GuestLost", "GuestPaused", "NoData", NULL};
 
 const char *const blx__result_names[] = {"None", "Pending", "Done", "Failed", "Overruled", NULL};
+
+static const struct blx__field outcome_fields[] = {
+	{COUNTER(OUTCOME, first)},
+	{COUNTER(OUTCOME, last)},
+	{ENUM(OUTCOME, result, blx__result_names)},
+	{BOOL(OUTCOME, killed)},
+	{ENUM(OUTCOME, reason, blx__reason_names)},
+	{TEXT(OUTCOME, node)},
+	{TEXT(OUTCOME, cause)},
+};
+
+static const struct blx__record outcome_record = PART("an outcome", OUTCOME, outcome_fields);
+
+/* The members of struct blx__requests are fields of the record itself. Earlier members keep the
+ * numbers as unknown fields, so a client need not know the cluster version. */
+#define REQUEST(of, field)                                                                         \
+	.name = #field, .type = BLX__FIELD_INTEGER, .at = offsetof(of, requests.field),            \
+	.max = COUNTER_MAX, ADDED(BLX__FORMAT_OUTCOMES), HARMLESS
+#define OUTCOMES(of_)                                                                              \
+	.name = "outcomes", .type = BLX__FIELD_OBJECTS, .at = offsetof(of_, requests.outcomes),    \
+	.size = sizeof(OUTCOME), .count_at = offsetof(of_, requests.outcomes_count),               \
+	.max = BLX__OUTCOMES_MAX, .of = &outcome_record, ADDED(BLX__FORMAT_OUTCOMES), HARMLESS
 
 /* The record takes the names of all states, but members act only on these. */
 #define WANTED(of) ENUM(of, wanted, service_states), HARMLESS, .choices = wanted_states
@@ -284,6 +307,10 @@ static const struct blx__field service_fields[] = {
 	{COUNTER(SERVICE, failures_before), HARMLESS},
 	{REASON(SERVICE, reason), HARMLESS},
 	{TEXT(SERVICE, detail), HARMLESS},
+	{BOOL(SERVICE, killed), ADDED(BLX__FORMAT_OUTCOMES), HARMLESS},
+	{REQUEST(SERVICE, start_request)},
+	{REQUEST(SERVICE, stop_request)},
+	{OUTCOMES(SERVICE)},
 };
 
 const struct blx__record blx__service_record =
@@ -338,6 +365,9 @@ static const struct blx__field vm_fields[] = {
 	{TEXT(VM, copy_of), ADDED(BLX__FORMAT_DEPLOYMENTS), HARMLESS},
 	{COUNTER(VM, copy_digest), ADDED(BLX__FORMAT_DEPLOYMENTS), HARMLESS},
 	{INTEGER(VM, allocated, 0, (INT64_C(1) << BLX__CLAIMS_MAX) - 1), HARMLESS},
+	{REQUEST(VM, start_request)},
+	{REQUEST(VM, stop_request)},
+	{OUTCOMES(VM)},
 };
 
 const struct blx__record blx__vm_record = RECORD("a vm", ":vms", VM, vm_fields);

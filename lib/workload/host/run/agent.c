@@ -219,6 +219,7 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	blx__agent_data_take(entry, service, item->create_revision);
 	blx__agent_inputs_take(entry, service);
 	blx__agent_ports_take(entry, service);
+	blx__agent_outcome_take(entry, service);
 	if ((agent->shards.is_sharded || agent->has_losers) &&
 		(entry->wish.has_ended != before.has_ended || entry->wish.epoch != before.epoch ||
 			entry->wish.lease_epoch != before.lease_epoch ||

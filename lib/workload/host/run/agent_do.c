@@ -311,6 +311,7 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	blx__agent_inputs_report(entry, tree, service);
 	blx__agent_data_report(entry, service);
 	blx__agent_fence_report(entry, service);
+	blx__agent_outcome_report(entry, tree, step, service);
 	blx__service_assert_step(before, service);
 	blx__txn_init(&txn);
 	if (blx__key_child(record->what, record->dir, entry->service, &key, NULL) == 0 &&
@@ -475,6 +476,7 @@ static bool is_report_due(const struct blx__agent_entry *entry, const struct blx
 		       (is_command_unreported(entry, tree) ||
 			       blx__agent_data_is_unreported(entry) ||
 			       blx__agent_fence_is_unreported(entry) ||
+			       blx__agent_outcome_is_due(entry, tree) ||
 			       blx__agent_inputs_are_unreported(entry, tree)));
 }
 

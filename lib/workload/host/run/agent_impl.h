@@ -64,6 +64,15 @@ struct blx__agent_ports {
 	char taker[BLX__TAKER_SIZE];
 };
 
+/* What agent_outcome.c remembers. */
+struct blx__agent_outcome {
+	bool awaits_proof;  /* the record has an open start, and says that the service is ready */
+	bool was_killed;    /* a stop took SIGKILL, and the record does not say so yet */
+	bool has_told_kill; /* a report of that was sent */
+	int64_t epoch;      /* these two as in the last record */
+	int64_t seen_at;
+};
+
 /* A service and its unit. */
 struct blx__agent_entry {
 	struct blx__list link;
@@ -101,6 +110,7 @@ struct blx__agent_entry {
 	bool may_be_held;
 	bool was_used; /* this host was to run its unit at some time */
 	struct blx__fence_limit fence;
+	struct blx__agent_outcome outcome;
 
 	struct blx__unit_watch watch;
 	char *parts_strings; /* owned; watch.parts borrows them */
@@ -283,6 +293,18 @@ void blx__agent_fence_check(struct blx__agent *agent);
 bool blx__agent_fence_is_unreported(const struct blx__agent_entry *entry);
 /* Adds the promise. Each report must, because its success counts for the promise. */
 void blx__agent_fence_report(struct blx__agent_entry *entry, struct blx__service *service);
+
+/* ---- agent_outcome.c ---- */
+
+/* Call with each new record, and with each status before the entry takes it. */
+void blx__agent_outcome_take(struct blx__agent_entry *entry, const struct blx__service *service);
+void blx__agent_outcome_observe(struct blx__agent_entry *entry, const blx_unit_status *status);
+
+/* Returns whether a request is done although the host has nothing else to report. */
+bool blx__agent_outcome_is_due(const struct blx__agent_entry *entry, const struct blx__tree *tree);
+/* Completes a record that has the rest of a report. */
+void blx__agent_outcome_report(struct blx__agent_entry *entry, const struct blx__tree *tree,
+	const struct blx__agent_step *step, struct blx__service *service);
 
 /* ---- agent_parts.c ---- */
 

@@ -47,6 +47,7 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 		blx__fence_limit_note(&entry->fence, watch->fence_floor_ms, watch->fence_ms);
 	}
 	check_name(entry, status);
+	blx__agent_outcome_observe(entry, status);
 	entry->status = *status;
 	entry->may_shut_down = agent->watches_shutdown;
 	entry->known = true;

@@ -78,6 +78,9 @@ void blx__plan_claims(struct blx__scene *scene, struct blx__moves *moves);
  * stopped service runs (decide/gates.h). */
 void blx__plan_gates(struct blx__scene *scene, struct blx__moves *moves);
 
+/* Ends the requests that need no step, such as a stop of a service that has no node. */
+void blx__plan_outcomes(struct blx__scene *scene, struct blx__moves *moves);
+
 /* Asks all deciders. Earlier ones come first where two would move the same service. */
 static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *moves)
 {
@@ -105,6 +108,7 @@ static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *mo
 	blx__plan_uses(scene, moves);
 	blx__plan_claims(scene, moves);
 	blx__plan_gates(scene, moves);
+	blx__plan_outcomes(scene, moves);
 	blx__plan_drain_outcomes(scene, moves);
 }
 

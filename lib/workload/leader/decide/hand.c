@@ -17,6 +17,7 @@
 #include "store/record/service/waiver.h"
 #include "workload/leader/decide/place/chain.h"
 #include "workload/leader/decide/place/vip.h"
+#include "store/record/service/outcome.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -360,6 +361,9 @@ void blx__hand_put(
 		if (service == NULL) {
 			blx__hand_note(hand, BLX_ENOMEM);
 			return;
+		}
+		if (hand->scene->has_outcomes) {
+			blx__service_end_requests(service, false);
 		}
 		assert_step(hand, name, service, revision);
 		blx__hand_identify_hosts(hand, name, service);

@@ -231,3 +231,16 @@ void blx__plan_orphans(struct blx__scene *scene, struct blx__moves *moves)
 		}
 	}
 }
+
+void blx__plan_outcomes(struct blx__scene *scene, struct blx__moves *moves)
+{
+	const struct blx__scene_service *service;
+	struct blx__hand hand;
+
+	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
+		if (scene->has_outcomes && service->has_outcome_due && !service->moved &&
+			blx__hand_begin(&hand, scene, service->name)) {
+			blx__hand_end(&hand, moves, NULL); /* each write adds what is due */
+		}
+	}
+}

@@ -204,6 +204,11 @@ static bool tell_service(
 	if (!pair->was) {
 		return tell(pair, "service %s is defined", pair->name);
 	}
+	if (now->killed && !before->killed && now->seen != BLX_SERVICE_FAILED) {
+		return tell(pair, "service %s was killed on %s, because it did not stop in time%s",
+			pair->name, now->seen_node,
+			now->seen == BLX_SERVICE_RUNNING ? "; it runs again" : "");
+	}
 	if (blx__service_is_job(now)) {
 		return false; /* the record of the job tells of its runs */
 	}

@@ -225,8 +225,8 @@ int blx__queue_take_changes(struct blx__scene *scene, const struct blx__tree *tr
 
 static void wake_for_share(struct blx__scene *scene)
 {
-	uint64_t now = (uint64_t)scene->share.version << 2 | (uint64_t)scene->has_use_ports << 1 |
-		       scene->has_unit_reports;
+	uint64_t now = (uint64_t)scene->share.version << 3 | (uint64_t)scene->has_outcomes << 2 |
+		       (uint64_t)scene->has_use_ports << 1 | scene->has_unit_reports;
 
 	for (size_t i = 0; now != scene->settled_under && i < BLX__SCENE_ROLLS; i++) {
 		blx__roll_wake_all(&scene->rolls[i]);

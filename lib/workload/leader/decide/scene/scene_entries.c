@@ -22,6 +22,7 @@
 #include "store/record/service/waiver.h"
 #include "store/record/vm/vm_storage.h"
 #include "store/record/service/host_id.h"
+#include "store/record/service/outcome.h"
 
 #include <string.h>
 
@@ -85,6 +86,7 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->reason = from->reason;
 	to->needs_agreement =
 		from->restart > from->restarted && blx__service_has_new_stop_timeout(from);
+	to->has_outcome_due = blx__service_has_outcome_due(from, false);
 	to->passes_check = blx__service_passes_check(from);
 	to->unreachable_ports = blx__service_unreachable(from);
 	to->grace_ms = 0;

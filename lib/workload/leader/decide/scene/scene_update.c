@@ -90,6 +90,7 @@ int blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree, uint
 	scene->has_use_ports = blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_PROBES;
 	scene->has_host_members =
 		blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_HOST_MEMBERS;
+	scene->has_outcomes = blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_OUTCOMES;
 	scene->limits = blx__health_limits_of(tree);
 	scene->drain_parallel = (size_t)blx__setting_of(tree, BLX__SETTING_DRAIN_PARALLEL);
 	rv = take_changes(scene, tree, BLX__MARK_ALL);

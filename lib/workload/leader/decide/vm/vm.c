@@ -32,6 +32,7 @@
 #include "store/record/service/unit_of.h"
 #include "store/record/vm/vm.h"
 #include "store/record/vm/vm_storage.h"
+#include "store/record/service/outcome.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -311,6 +312,10 @@ static bool follow(struct step *step, struct blx__moves *moves)
 	}
 	derive(step);
 	step->vm.epoch = step->service.epoch;
+	if (step->hand.scene->has_outcomes) {
+		/* A VM runs only after a report under its token, and after its restart. */
+		blx__vm_end_requests(&step->vm, true);
+	}
 	has_changed = write(step, BLX_RECORD_SERVICE, &step->old_service, &step->service);
 	if (has_changed) {
 		blx__scene_moved(step->hand.scene, step->name);
