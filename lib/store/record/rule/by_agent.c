@@ -11,14 +11,10 @@
 #include "store/record/table/structs.h"
 #include "store/record/service/unit_report.h"
 #include "store/record/cluster/zone.h"
+#include "store/record/rule/writers.h"
 
 #include <string.h>
 
-static const char *const seen_fields[] = {"state", "timestamp", "seen", "seen_at", "reason",
-	"detail", "failures", "failed_at", "failures_before", "restarted", "started_with", "left",
-	"readiness", "loopback_only", "unreachable_ports", "inputs_digest", "inputs_changed",
-	"waiver", "job_state", "job_exit", "data_stamp", "data_nodes", "data_accepted",
-	"fence_agreed", "fence_epoch", "killed", "outcomes", NULL};
 static const char *const source_fields[] = {"source_key", "booted", "sizes", "copied", "total",
 	"precopied", "sent", "cold", "copy_error", "source_process", "continued", "rebooted", NULL};
 static const char *const target_fields[] = {"answer", "answer_reason", "target_key", "address",
@@ -87,7 +83,7 @@ static bool service_ok(
 	return (strcmp(before->owner, node) == 0 || strcmp(before->seen_node, node) == 0 ||
 		       blx__service_has_left(before, node)) &&
 	       left_only(before, after, node) && data_ok(before, after, node) &&
-	       blx__record_same(blx__record_of(BLX_RECORD_SERVICE), before, after, seen_fields);
+	       blx__host_foreign_field(before, after) == NULL;
 }
 
 static bool migration_ok(

@@ -6,6 +6,7 @@
 #include "core/base/time.h"
 #include "workload/leader/decide/hand.h"
 #include "store/record/service/ports.h"
+#include "store/record/rule/writers.h"
 
 #include <string.h>
 
@@ -41,7 +42,11 @@ void blx__agent_report(
 		blx__service_set_unreachable(service, step->reach.unreachable_ports);
 	}
 	if (step->is_note || step->is_readiness) {
-		(void)blx__service_explain(service, step->reason, step->detail);
+		/* The host repeats a note once the leader has cleared its reason. The end of a run
+		 * is told only once. */
+		if (!blx__reason_is_standing(service) || step->job_state != BLX__JOB_NONE) {
+			(void)blx__service_explain(service, step->reason, step->detail);
+		}
 		return;
 	}
 	if (step->is_calm) {

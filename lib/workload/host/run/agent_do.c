@@ -11,9 +11,11 @@
 #include "workload/leader/decide/hand.h"
 #include "store/kv/path.h"
 #include "store/record/rule/invariants.h"
+#include "store/record/rule/writers.h"
 #include "store/record/table/added.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/replace.h"
+#include "store/record/table/same.h"
 #include "store/record/table/words.h"
 #include "systemd/units/parts.h"
 
@@ -278,6 +280,16 @@ static struct blx__service *read_for_report(
 	return service;
 }
 
+/* Returns whether a report had only a note, for a record whose reason stands. */
+static bool is_void(const struct blx__agent_entry *entry, const struct blx__service *before,
+	const struct blx__service *after)
+{
+	static const char *const none[] = {NULL};
+
+	return blx__reason_is_standing(before) && !blx__agent_fence_is_unreported(entry) &&
+	       blx__record_same(blx__record_of(BLX_RECORD_SERVICE), before, after, none);
+}
+
 static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	const struct blx__agent_step *step)
 {
@@ -314,7 +326,8 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	blx__agent_outcome_report(entry, tree, step, service);
 	blx__service_assert_step(before, service);
 	blx__txn_init(&txn);
-	if (blx__key_child(record->what, record->dir, entry->service, &key, NULL) == 0 &&
+	if (!is_void(entry, before, service) &&
+		blx__key_child(record->what, record->dir, entry->service, &key, NULL) == 0 &&
 		blx__record_replace(&txn, record, service, key.bytes, key.len, entry->revision) ==
 			0 &&
 		agent->ops->submit(&txn, agent->number + 1, agent->data)) {

@@ -18,6 +18,7 @@
 #include "workload/leader/decide/place/chain.h"
 #include "workload/leader/decide/place/vip.h"
 #include "store/record/service/outcome.h"
+#include "store/record/rule/writers.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -343,6 +344,7 @@ static void assert_step(struct blx__hand *hand, const char *name, const struct b
 	} else if (blx__scene_read(hand->scene, BLX_RECORD_SERVICE, name, before, &stored) == 0) {
 		if (stored == revision) {
 			blx__service_assert_step(revision != 0 ? before : NULL, after);
+			POST(revision == 0 || blx__leader_foreign_field(before, after) == NULL);
 		}
 		blx__free(before->extra);
 	}
