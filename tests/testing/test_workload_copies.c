@@ -163,6 +163,38 @@ Test(workload_copies, of_a_failed_first_version_are_awaited_once_its_cause_is_go
 	cr_assert_eq(count(NULL, 0), 3);
 }
 
+static int await_version(blx_client *by, void *data, blx_error *why)
+{
+	return blx_deployment_wait(by, "app", 2, WAIT_MS, why);
+}
+
+static void note_end(int code, const blx_error *why, void *data)
+{
+	*(int *)data = code;
+}
+
+Test(workload_copies, that_are_stopped_halfway_overrule_their_rollout)
+{
+	blx_op *op = NULL;
+	int code = 1;
+
+	deploy();
+	OK(blx_deployment_set(client, "app", "{\"command\":[\"hang\"]}", 0, NULL, NULL, &error));
+	OK(blx_async(client, await_version, note_end, &code, &op, &error));
+	OK(blx_testcluster_sleep(cluster, 1000, &error));
+	OK(roll_out("{\"wanted\":\"Stopped\"}"));
+	OK(blx_testcluster_sleep(cluster, 1000, &error));
+	blx_op_free(op);
+	cr_assert_eq(code, BLX_ECONFLICT);
+}
+
+Test(workload_copies, of_a_complete_version_were_rolled_out_although_a_later_one_follows)
+{
+	deploy();
+	OK(blx_deployment_set(client, "app", "{\"command\":[\"hang\"]}", 0, NULL, NULL, &error));
+	OK(blx_deployment_wait(client, "app", 1, WAIT_MS, &error));
+}
+
 Test(workload_copies, that_stay_run_on_in_a_partition_and_end_after_it)
 {
 	deploy();

@@ -495,6 +495,8 @@ struct wait {
 	bool is_for_latest; /* the caller has named no version */
 	bool has_puts;      /* those before the call have their version */
 	bool has_read;
+	bool was_idle;         /* at the first read: the call waits for a stop */
+	int64_t was_complete;  /* the latest version at that read, if it was complete; else 0 */
 	int64_t failed_before; /* the latest version at the first read, if it had failed; else 0 */
 	uint64_t begun_ns;     /* that read */
 	struct status status;
@@ -575,6 +577,26 @@ static bool only_awaits_promotion(const struct status *status)
 	       status->starting + status->ending == 0;
 }
 
+/* A later version, a stop or a start has come. The state of the awaited version is its outcome,
+ * unless it was complete before: the call then waited for copies to start or to stop. */
+static int judge_overtaken(
+	const struct wait *wait, const struct blx__version *version, blx_error *error)
+{
+	const struct blx__version *target = blx__deployment_target(&wait->status.record);
+
+	if ((uint64_t)version->version == wait->version && !wait->was_idle &&
+		version->state == BLX__VERSION_COMPLETE && version->version != wait->was_complete) {
+		return 0;
+	}
+	if ((uint64_t)target->version == wait->version) {
+		return blx__error_set(error, BLX_ECONFLICT, "deployment %s: it was %s", wait->name,
+			wait->was_idle ? "started again" : "stopped meanwhile");
+	}
+	return blx__error_set(error, BLX_ECONFLICT,
+		"deployment %s: version %" PRId64 " has replaced version %" PRIu64, wait->name,
+		target->version, wait->version);
+}
+
 static int judge(struct wait *wait, blx_error *error)
 {
 	const struct status *status = &wait->status;
@@ -600,10 +622,9 @@ static int judge(struct wait *wait, blx_error *error)
 		return is_retried(wait, version) ? judge_retried(wait, error)
 						 : judge_failed(status, version, error);
 	}
-	if ((uint64_t)blx__deployment_target(record)->version != wait->version) {
-		return blx__error_set(error, BLX_ECONFLICT,
-			"deployment %s: version %" PRId64 " has replaced version %" PRIu64,
-			wait->name, blx__deployment_target(record)->version, wait->version);
+	if ((uint64_t)blx__deployment_target(record)->version != wait->version ||
+		is_idle != wait->was_idle) {
+		return judge_overtaken(wait, version, error);
 	}
 	if (is_settled(status) || (!is_idle && only_awaits_promotion(status))) {
 		return 0;
@@ -643,6 +664,8 @@ static int check(struct blx__await *await, blx_error *error)
 		const struct blx__version *target = blx__deployment_target(&status->record);
 
 		wait->has_read = true;
+		wait->was_idle = blx__deployment_is_idle(&status->record);
+		wait->was_complete = target->state == BLX__VERSION_COMPLETE ? target->version : 0;
 		wait->failed_before = target->state == BLX__VERSION_FAILED ? target->version : 0;
 		wait->begun_ns = blx__client_now_ns();
 	}
