@@ -99,6 +99,11 @@ expect 0 "" blx apply "$dir/late.yaml" --wait
 expect 0 "" blx stop needy --wait
 expect 0 "" blx svc rm needy
 
+echo "-- a crash just after the start ends it"
+expect 1 "service brief is not ready: " blx apply - --wait <<<"services: {brief: {wanted: running, command: [/bin/sh, -c, 'sleep 0.5; exit 1']}}"
+expect 0 "" blx stop brief --wait
+expect 0 "" blx svc rm brief
+
 echo "-- a service is not ready on a node that its constraints no longer allow"
 edit 's/on: n2/on: n9/'
 expect 1 "service db is not ready: it runs on n2, and no other node fits" apply --wait

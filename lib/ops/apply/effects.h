@@ -21,6 +21,7 @@ struct effects {
 	 *	outdated  true: it needs a restart, although its record may not say so yet
 	 *	obstacle  why a restart would fail
 	 *	before    the fields of its record by which blx__effects_is_same_start() goes
+	 *	restarted true: the run has requested its restart, and dropped "before"
 	 *	version   of a deployment, before the plan
 	 */
 	json_t *awaited;

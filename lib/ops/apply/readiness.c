@@ -2,6 +2,8 @@
 #include "ops/apply/readiness.h"
 
 #include "core/base/assert.h"
+#include "core/base/clock.h"
+#include "core/base/time.h"
 #include "ops/apply/effects.h"
 #include "ops/apply/misplaced.h"
 #include "ops/base/json.h"
@@ -183,6 +185,26 @@ static struct readiness place_judge(
 		misplaced.node, misplaced.node, misplaced.reason);
 }
 
+/* Replaces the readiness if the last restart has failed. After a refused one the old process runs
+ * on, and only the stored outcome tells why. */
+static void restart_judge(const blx_record *record, struct readiness *readiness)
+{
+	char *text = NULL;
+	json_t *all = blx_record_json(record, "outcomes", &text, NULL) == 0
+			      ? json_loads(text, 0, NULL)
+			      : NULL;
+	const json_t *last = json_array_get(all, json_array_size(all) - 1);
+
+	if (blx__field_is(last, "result", "Failed") &&
+		json_integer_value(json_object_get(last, "last")) ==
+			blx_record_integer(record, "start_request")) {
+		*readiness = unready(PATIENCE_NONE, "its restart has failed: %s",
+			blx__field_string(last, "cause"));
+	}
+	json_decref(all);
+	blx_free(text);
+}
+
 /* The host reports a changed file a moment after the commit, and a finished restart likewise. */
 static struct readiness start_judge(
 	struct readiness_pass *pass, const json_t *awaited, const blx_record *record)
@@ -218,10 +240,21 @@ static struct readiness start_judge(
 
 		readiness = unready(is_certain ? PATIENCE_NONE : PATIENCE_SHORT,
 			"it runs with an older definition or input; apply with --restart");
+		if (json_object_get(awaited, "restarted") != NULL) {
+			restart_judge(record, &readiness);
+		}
 		readiness.needs_restart = true;
 		return readiness;
 	}
-	return place_judge(pass, blx__field_string(awaited, "name"), record);
+	readiness = place_judge(pass, blx__field_string(awaited, "name"), record);
+	if (blx_record_kind_of(record) == BLX_RECORD_SERVICE) {
+		readiness.is_new_run = !is_same || (blx__read_clock_ns(CLOCK_REALTIME) -
+							   blx_record_integer(record, "seen_at")) /
+								   BLX__NS_PER_MS <
+							   STABLE_MS;
+		readiness.failed_at = blx_record_integer(record, "failed_at");
+	}
+	return readiness;
 }
 
 static struct readiness instance_judge(struct readiness_pass *pass, const json_t *awaited, int kind)

@@ -9,10 +9,17 @@
 
 #include <blixard/placement.h>
 
+/* A service that has just started must stay ready for this long. A program that cannot run with its
+ * definition mostly ends within a second, and its host reports that 300 ms later. */
+#define STABLE_MS 2000
+
 struct readiness {
 	bool is_ready;
 	enum patience patience;
 	bool needs_restart;
+	/* Of a service that is ready. */
+	bool is_new_run;                    /* it has started since the plan, or within STABLE_MS */
+	int64_t failed_at;                  /* as in its record */
 	char cause[BLX_ERROR_MESSAGE_SIZE]; /* empty if it is ready */
 };
 

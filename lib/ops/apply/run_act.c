@@ -176,6 +176,7 @@ int blx__run_restart_pending(struct run *run)
 			goes_on = false;
 		} else {
 			(void)json_object_del(item, "before");
+			(void)json_object_set_new(item, "restarted", json_true());
 			(void)json_array_remove(pending, at);
 		}
 	}

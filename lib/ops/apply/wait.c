@@ -13,7 +13,7 @@
 
 struct entry {
 	struct readiness readiness;
-	int64_t since_ms; /* when it got its patience */
+	int64_t since_ms; /* when it got its patience, or became ready after its last failure */
 	bool is_judged;
 };
 
@@ -39,7 +39,19 @@ static bool wait_is_all_ready(const struct wait *wait)
 	return true;
 }
 
-/* Unless is_whole, it leaves out what was ready. */
+static bool entry_is_stable(const struct entry *entry, int64_t now_ms)
+{
+	return entry->readiness.is_ready &&
+	       (!entry->readiness.is_new_run || now_ms - entry->since_ms >= STABLE_MS);
+}
+
+static bool readiness_is_same(const struct readiness *a, const struct readiness *b)
+{
+	return a->is_ready == b->is_ready && a->patience == b->patience &&
+	       a->failed_at == b->failed_at;
+}
+
+/* Unless is_whole, it leaves out what was stable. */
 static int wait_pass(struct wait *wait, bool is_whole, blx_error *error)
 {
 	struct readiness_pass pass = {
@@ -54,13 +66,13 @@ static int wait_pass(struct wait *wait, bool is_whole, blx_error *error)
 		struct entry *entry = &wait->entries[i];
 		struct readiness now;
 
-		if (entry->readiness.is_ready && !is_whole) {
+		if (entry_is_stable(entry, wait->read_ms) && !is_whole) {
 			continue;
 		}
 		blx__readiness_judge(&pass, json_array_get(wait->awaited, i), &now);
 		if (pass.error.code == 0) {
 			bool is_same =
-				entry->is_judged && now.patience == entry->readiness.patience;
+				entry->is_judged && readiness_is_same(&now, &entry->readiness);
 
 			*entry = (struct entry){
 				now, is_same ? entry->since_ms : blx__timeout_clock_ms(), true};
@@ -79,13 +91,18 @@ static int wait_pass(struct wait *wait, bool is_whole, blx_error *error)
 	return pass.error.code;
 }
 
-static bool wait_is_over(const struct wait *wait)
+/* Only a wait that would succeed lasts until the new runs are stable, and only if it has the time.
+ */
+static bool wait_is_over(const struct wait *wait, bool is_late)
 {
+	bool needs_stability = !is_late && wait_is_all_ready(wait);
+
 	for (size_t i = 0; i < wait->count; i++) {
 		const struct entry *entry = &wait->entries[i];
 
-		if (!entry->readiness.is_ready &&
-			wait->read_ms - entry->since_ms < entry->readiness.patience) {
+		if (entry->readiness.is_ready
+				? needs_stability && !entry_is_stable(entry, wait->read_ms)
+				: wait->read_ms - entry->since_ms < entry->readiness.patience) {
 			return false;
 		}
 	}
@@ -101,7 +118,7 @@ static int wait_run(struct wait *wait, blx_error *error)
 	for (;;) {
 		int rv = wait_pass(wait, is_whole, error);
 		bool is_late = blx__timeout_clock_ms() >= wait->deadline_ms;
-		bool is_over = rv == 0 && wait_is_over(wait);
+		bool is_over = rv == 0 && wait_is_over(wait, is_late);
 
 		if (rv != 0 && (is_late || !blx_err_is_temporary(rv) ||
 				       blx__timeout_clock_ms() - wait->read_ms > PATIENCE_LONG)) {
