@@ -255,10 +255,7 @@ enum patience wait_judge_stop(
 	struct state state = read_state(ctx, wait->name);
 	enum patience patience = PATIENCE_ALL;
 
-	if (blx_record_integer(state.record, "wanted") == BLX_SERVICE_RUNNING) {
-		set_cause(cause, wait->name, "it was started again");
-		patience = PATIENCE_NONE;
-	} else if (state.verdict.verdict != BLX_VERDICT_IDLE) {
+	if (state.verdict.verdict != BLX_VERDICT_IDLE) {
 		set_cause(cause, wait->name, state.verdict.cause);
 		if (blx_record_integer(state.record, "reason") == BLX_REASON_MANAGER_SILENT) {
 			patience = PATIENCE_LONG;

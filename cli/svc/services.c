@@ -123,13 +123,18 @@ static int order_give(
 }
 
 /* The wait has just read the record at this member. It may have been removed since. */
-static void confirm_stop(const struct ctx *ctx)
+static void explain_end(const struct ctx *ctx, bool is_stop)
 {
 	blx_read_opts opts = BLX_READ_OPTS_INIT;
-	const blx_record *service = ctx_record(ctx, BLX_RECORD_SERVICE, ctx->args.words[0], &opts);
+	const char *name = ctx->args.words[0];
+	const blx_record *service = ctx_record(ctx, BLX_RECORD_SERVICE, name, &opts);
 
-	if (service != NULL) {
-		wait_must_be_confirmed(ctx, ctx->args.words[0], KEEP(ctx, record_whole(service)));
+	if (blx_record_integer(service, "killed") == 1) {
+		hint(ctx, "blixard: %s was killed, because it did not stop within its stop timeout",
+			name);
+	}
+	if (service != NULL && is_stop) {
+		wait_must_be_confirmed(ctx, name, KEEP(ctx, record_whole(service)));
 	}
 }
 
@@ -145,8 +150,9 @@ static int perform(struct ctx *ctx)
 			     *call == blx_service_stop ? wait_judge_stop : wait_judge_start});
 	if (*call != blx_service_stop) {
 		unfenceable_warn(ctx, ctx->args.words[0]);
-	} else if (order.opts.wait) {
-		confirm_stop(ctx);
+	}
+	if (order.opts.wait && *call != blx_service_start) {
+		explain_end(ctx, *call == blx_service_stop);
 	}
 	return out_done(ctx);
 }

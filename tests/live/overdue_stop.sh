@@ -41,4 +41,14 @@ for i in 1 2 3; do
 done
 until_true 20 runs_anew 1 slow
 host_in 1 test -e /run/saved || fail "the stop of a restart was cut short"
+
+echo "-- a kill is recorded as one"
+b svc define deaf --stop-timeout 1s --on n1 -- /bin/sh -c 'trap "" TERM; [ -e /run/hears ] && trap - TERM; exec sleep infinity'
+b svc start deaf --wait
+expect 0 "deaf was killed" b svc restart deaf --wait
+expect 0 "deaf was killed" b svc stop deaf --wait
+host_in 1 touch /run/hears
+b svc start deaf --wait
+b svc stop deaf --wait
+b svc show deaf -o json | jq -e '(.killed | not) and [.outcomes[] | .killed == true] == [false, true, false]'
 echo "overdue_stop: ok"

@@ -465,6 +465,7 @@ static void see_service(
 	if (blx__service_is_copy(&both[0]) && !blx__service_is_vip(&both[0])) {
 		sim_vip_see_copy(judge, &both[0], &both[1]);
 	}
+	sim_outcomes_see(&judge->outcomes, judge->cluster, name, &both[0], &both[1]);
 	sim_harm_see_service(judge, name, &both[0], &both[1]);
 }
 

@@ -21,6 +21,7 @@
 
 #include "conditions.h"
 #include "nemesis.h"
+#include "outcomes.h"
 #include "store/watch/history.h"
 #include "tally.h"
 
@@ -147,6 +148,7 @@ struct sim_availability {
 	char copies[SIM_HOSTS_MAX * SIM_UNITS][BLX_NAME_SIZE]; /* their names, at this poll */
 	unsigned copies_count;
 	struct sim_vip vip;
+	struct sim_outcomes outcomes;
 	/* Of availability_harm.c. */
 	struct sim_restart
 		leaving[SIM_HOSTS_MAX]; /* until when the node had to give up its services */

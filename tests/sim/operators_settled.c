@@ -8,6 +8,7 @@
 #include "store/machine/shard/catalog.h"
 #include "store/record/table/fields.h"
 #include "store/record/service/ready.h"
+#include "outcomes.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -127,16 +128,19 @@ static bool service_done(struct sim_operators *operators, const struct sim_membe
 		running += is_foreign_at_owner(operators->cluster, service, unit);
 		done = running == 1 && service->state == BLX_SERVICE_RUNNING &&
 		       service->seen == BLX_SERVICE_RUNNING && service->migration[0] == '\0' &&
-		       blx__service_passes_check(service) && !is_hung(operators->cluster, unit);
+		       blx__service_passes_check(service) && !is_hung(operators->cluster, unit) &&
+		       !sim_request_is_open(member, service);
 	} else {
-		done = running == 0 && (revision == 0 || service->owner[0] == '\0');
+		done = running == 0 && (revision == 0 || service->owner[0] == '\0') &&
+		       !sim_request_is_open(member, service);
 	}
 	if (!done) {
 		(void)snprintf(why, size,
 			"%s is wanted %d, state %d at %s, owner %s, seen %d at %s, migration %s, "
-			"and runs %u times: %s",
+			"and runs %u times%s: %s",
 			name, service->wanted, service->state, service->node, service->owner,
 			service->seen, service->seen_node, service->migration, running,
+			sim_request_is_open(member, service) ? ", with an open request" : "",
 			service->detail);
 	}
 	done = done && address_done(operators->cluster, service, unit, why, size);

@@ -2,7 +2,7 @@
 # These use libblixard-sim as a program does.
 test('unit-testing',
   executable('test-testing', files('test_await.c', 'test_comeback.c', 'test_removal.c', 'test_successor.c',
-    'test_service_wait.c',
+    'test_outcomes.c', 'test_service_wait.c',
       'test_sim.c', 'test_testcluster.c', 'test_workload.c', 'test_workload_copies.c', 'rig.c'),
     include_directories: inc_tests, link_with: lib_test_support,
     dependencies: [dep_blixard_sim, dep_criterion, dep_jansson, dep_threads]),

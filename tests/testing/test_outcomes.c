@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A call that waits gets the outcome of its own request, however late it reads the record. */
+#include "rig.h"
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+
+#define LONG_MS 300000
+#define LATE_MS 20000
+
+static blx_client *client;
+static blx_service_opts waiting;
+static bool runs[4];
+static bool is_held; /* no start or stop finishes */
+static unsigned refusals;
+static unsigned starts;
+static void (*meanwhile)(void);
+
+static int start(const blx_workload *workload, blx_error *why, void *data)
+{
+	if (refusals > 0) {
+		refusals--;
+		(void)snprintf(why->message, sizeof why->message, "no disk");
+		return BLX_EFAILED;
+	}
+	starts++;
+	*(bool *)data = true;
+	return 0;
+}
+
+static void stop(const blx_workload *workload, void *data)
+{
+	*(bool *)data = false;
+}
+
+static int observe(const blx_workload *workload, blx_error *why, void *data)
+{
+	if (*(bool *)data) {
+		return is_held ? BLX_WORKLOAD_STARTING : BLX_WORKLOAD_RUNNING;
+	}
+	return is_held ? BLX_WORKLOAD_RUNNING : BLX_WORKLOAD_STOPPED;
+}
+
+/* The call has read its record once. It reads it again only when all is over. */
+static void look_late(
+	const char *name, const blx_record *service, const blx_record *migration, void *data)
+{
+	void (*event)(void) = meanwhile;
+
+	meanwhile = NULL;
+	if (event != NULL) {
+		event();
+		rig_sleep(LATE_MS);
+	}
+}
+
+static void begin(void)
+{
+	static const char json[] = "{\"stop_timeout\":2000}";
+	blx_driver_opts driver = {.size = sizeof driver,
+		.name = "slow",
+		.start = start,
+		.stop = stop,
+		.observe = observe,
+		.lease_lost = stop};
+	blx_record *record = NULL;
+
+	rig_begin(3, rig_first_seed());
+	client = rig_open(rig_leader() % 3 + 1);
+	for (uint32_t i = 1; i <= 3; i++) {
+		driver.data = &runs[i];
+		OK(blx_testcluster_add_driver(cluster, i, &driver, &error));
+	}
+	rig_sleep(3000);
+	OK(blx_record_create(BLX_RECORD_SERVICE, json, strlen(json), &record, &error));
+	OK(blx_workload_define(client, "web", "slow", NULL, record, 0, &error));
+	blx_record_free(record);
+	waiting = (blx_service_opts){
+		.size = sizeof waiting, .wait = 1, .timeout_ms = LONG_MS, .on_progress = look_late};
+}
+
+static void assert_outcomes(const char *expected)
+{
+	blx_read_opts opts = {.size = sizeof opts, .consistency = BLX_READ_LINEARIZABLE};
+	blx_record *record = NULL;
+	char *text = NULL;
+
+	OK(blx_record_get(client, BLX_RECORD_SERVICE, "web", &opts, &record, &error));
+	OK(blx_record_json(record, "outcomes", &text, &error));
+	cr_assert_not_null(strstr(text, expected), "%s", text);
+	blx_free(text);
+	blx_record_free(record);
+}
+
+static void nothing(void)
+{
+}
+
+Test(outcomes, a_failed_restart_is_told_when_the_service_runs_again, .init = begin, .fini = rig_end)
+{
+	OK(blx_service_start(client, "web", &waiting, &error));
+	refusals = 1;
+	meanwhile = nothing;
+	cr_assert_eq(blx_service_restart(client, "web", &waiting, &error), BLX_EFAILED);
+	cr_assert_not_null(strstr(error.message, "no disk"), "%s", error.message);
+	cr_assert_eq(starts, 2);
+	OK(blx_service_start(client, "web", &waiting, &error));
+}
+
+static void stop_and_start(void)
+{
+	OK(blx_service_stop(client, "web", NULL, &error));
+	OK(blx_service_start(client, "web", NULL, &error));
+	is_held = false;
+}
+
+Test(outcomes, an_overruled_start_stays_so_after_another_start, .init = begin, .fini = rig_end)
+{
+	is_held = true;
+	meanwhile = stop_and_start;
+	cr_assert_eq(blx_service_start(client, "web", &waiting, &error), BLX_ECONFLICT);
+	cr_assert_str_eq(error.message, "web: it was stopped meanwhile");
+	assert_outcomes("Done");
+}
+
+static void stop_later(void)
+{
+	rig_sleep(5000);
+	OK(blx_service_stop(client, "web", NULL, &error));
+}
+
+Test(outcomes, a_start_that_was_done_stays_so_after_a_stop, .init = begin, .fini = rig_end)
+{
+	meanwhile = stop_later;
+	OK(blx_service_start(client, "web", &waiting, &error));
+	cr_assert(!runs[1] && !runs[2] && !runs[3]);
+}
+
+Test(outcomes, a_start_after_an_unfinished_stop_is_done_by_a_new_run, .init = begin,
+	.fini = rig_end)
+{
+	OK(blx_service_start(client, "web", &waiting, &error));
+	OK(blx_service_stop(client, "web", NULL, &error));
+	OK(blx_service_start(client, "web", &waiting, &error));
+	cr_assert(runs[1] || runs[2] || runs[3]);
+	assert_outcomes("Overruled");
+}
+
+static void lose_leader(void)
+{
+	OK(blx_testcluster_kill(cluster, rig_leader(), &error));
+	is_held = false;
+}
+
+Test(outcomes, a_restart_is_done_by_a_failover_from_the_leader, .init = begin, .fini = rig_end)
+{
+	uint32_t leader = rig_leader();
+	char node[] = {'n', (char)('0' + leader), '\0'};
+
+	waiting.node = node;
+	OK(blx_service_start(client, "web", &waiting, &error));
+	waiting.node = NULL;
+	is_held = true;
+	meanwhile = lose_leader;
+	OK(blx_service_restart(client, "web", &waiting, &error));
+	cr_assert(runs[leader % 3 + 1] || runs[(leader + 1) % 3 + 1]);
+}
