@@ -174,7 +174,8 @@ static void assert_failure(int rv, const char *text)
 	cr_assert_not_null(strstr(error.message, text), "%s", error.message);
 }
 
-/* Leaves what a refused restart does: a failure, and then a process of an earlier definition. */
+/* Leaves a record like that after a refused restart: a failure, and a process of an earlier
+ * definition. But the restart itself was done. */
 static void miss_a_failure(
 	const char *name, const blx_record *service, const blx_record *migration, void *data)
 {
@@ -195,7 +196,7 @@ static void miss_a_failure(
 	blx_record_free(record);
 }
 
-Test(workload, a_slow_caller_learns_that_its_restart_has_failed, .fini = end)
+Test(workload, a_slow_caller_takes_no_later_failure_for_that_of_its_restart, .fini = end)
 {
 	blx_service_opts opts = waits;
 	bool is_done = false;
@@ -203,8 +204,7 @@ Test(workload, a_slow_caller_learns_that_its_restart_has_failed, .fini = end)
 	begin(MEMBERS);
 	opts.on_progress = miss_a_failure;
 	opts.data = &is_done;
-	cr_assert_eq(blx_service_restart(client, "acme", &opts, &error), BLX_EFAILED);
-	cr_assert_not_null(strstr(error.message, "still needs a restart"), "%s", error.message);
+	OK(blx_service_restart(client, "acme", &opts, &error));
 	cr_assert_eq(active(), 1);
 	OK(blx_service_restart(client, "acme", &waits, &error));
 }

@@ -6,6 +6,7 @@
 #include "one.h"
 #include "support/quoted.h"
 #include "support/test.h"
+#include "workload/api/service.h"
 
 #include <blixard/definition.h>
 #include <blixard/region.h>
@@ -315,6 +316,18 @@ static void runs_on(const char *name)
 	(void)snprintf(service.node, sizeof service.node, "%s", name);
 	(void)snprintf(service.seen_node, sizeof service.seen_node, "%s", name);
 	put("web");
+}
+
+Test(service, below_version_6_a_refused_restart_shows_by_its_failure, .init = begin, .fini = end)
+{
+	runs_on("n1");
+	service.inputs_changed = 1;
+	for (service.failures = 0; service.failures < 2; service.failures++) {
+		service.requests = (struct blx__requests){.start_request = 1};
+		blx__service_add_outcomes_v5(&service, true, true);
+		cr_assert_eq(service.requests.outcomes[0].result,
+			service.failures == 0 ? BLX__RESULT_DONE : BLX__RESULT_FAILED);
+	}
 }
 
 static void keeps_what_a_host_has(void)
