@@ -475,8 +475,8 @@ void blx__unit_watch_end(struct blx__unit_bus *bus, struct blx__unit_watch *watc
 
 /* Reads the watched unit with this object path again; NULL: all of them. */
 void blx__unit_watches_read(struct blx__unit_manager *manager, const char *path);
-/* Reads each watched unit again if this PropertiesChanged is news about one of its parts. */
-void blx__unit_watches_read_parts(struct blx__unit_manager *manager, sd_bus_message *signal);
+/* Takes a PropertiesChanged: it may be news about the parts of a watched unit, or about a kill. */
+void blx__unit_watches_take_signal(struct blx__unit_manager *manager, sd_bus_message *signal);
 /* The entry name of the directory id has changed. name NULL: anything may have. */
 void blx__unit_watches_touch(struct blx__unit_manager *manager, int id, const char *name);
 /* What the host lacks may have changed. Tells the watches of all managers later. */

@@ -197,7 +197,7 @@ static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 	}
 }
 
-void blx__unit_watches_read_parts(struct blx__unit_manager *manager, sd_bus_message *signal)
+void blx__unit_watches_take_signal(struct blx__unit_manager *manager, sd_bus_message *signal)
 {
 	struct blx__list *at;
 
@@ -208,6 +208,7 @@ void blx__unit_watches_read_parts(struct blx__unit_manager *manager, sd_bus_mess
 			blx__parts_scan_has_news(&watched->parts->scan, signal)) {
 			blx__watched_read_again(watched);
 		}
+		blx__watched_tell_kill(watched, signal);
 	}
 }
 

@@ -4,6 +4,7 @@
 #include "systemd/units/unit_note.h"
 #include "systemd/units/unit_watched.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -105,6 +106,31 @@ void blx__watched_tell(struct blx__watched *watched, const blx_unit_status *of_u
 	add_parts(watched, &status);
 	add_address(watched, &status);
 	add_note(watched, &status);
+	tell_as(watched, &status);
+}
+
+/* A restart resets the result before a read could find it, so only a signal tells that its stop
+ * took SIGKILL. The watch gets systemd's name for that state. */
+void blx__watched_tell_kill(struct blx__watched *watched, sd_bus_message *signal)
+{
+	struct blx__unit_read change = {0};
+	const char *interface;
+	blx_unit_status status;
+
+	if (!watched->told || watched->status.active != BLX_UNIT_DEACTIVATING ||
+		watched->status.main_pid == 0 ||
+		strcmp(watched->path, sd_bus_message_get_path(signal)) != 0 ||
+		sd_bus_message_rewind(signal, 1) < 0 ||
+		sd_bus_message_read(signal, "s", &interface) < 0 ||
+		strcmp(interface, BLX__SD_SERVICE) != 0 ||
+		!blx__unit_read_changes(&change, signal) || change.facts.main.code != CLD_KILLED ||
+		change.facts.main.status != SIGKILL) {
+		return;
+	}
+	memcpy(&status, &watched->status, sizeof status);
+	status.size = sizeof status;
+	memset(status.sub, 0, sizeof status.sub);
+	(void)snprintf(status.sub, sizeof status.sub, "stop-sigkill");
 	tell_as(watched, &status);
 }
 

@@ -56,6 +56,8 @@ void blx__watched_read_later(struct blx__watched *watched);
 
 /* Adds what lingers of the unit to its status, and reports that if anything has changed. */
 void blx__watched_tell(struct blx__watched *watched, const blx_unit_status *of_unit);
+/* Takes a PropertiesChanged of any object. */
+void blx__watched_tell_kill(struct blx__watched *watched, sd_bus_message *signal);
 void blx__watched_on_lost(struct blx__timer *timer);
 
 /* ---- unit_watch_gate.c ---- */

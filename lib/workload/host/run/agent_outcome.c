@@ -36,17 +36,14 @@ void blx__agent_outcome_take(struct blx__agent_entry *entry, const struct blx__s
 				!blx__service_has_outcome_due(service, false);
 }
 
-/* A restart resets the result of the unit, so the passing states count too. A main process that was
- * killed before its unit began to stop has crashed. */
+/* A main process that was killed before its unit began to stop has crashed. */
 void blx__agent_outcome_observe(struct blx__agent_entry *entry, const blx_unit_status *status)
 {
-	const blx_unit_status *last = &entry->status;
-	bool was_stopping = last->active == BLX_UNIT_DEACTIVATING && last->exit_signal == 0;
-	bool is_overdue = strcmp(status->result, "timeout") == 0;
+	bool was_stopping =
+		entry->status.active == BLX_UNIT_DEACTIVATING && entry->status.main_pid != 0;
 
-	if ((was_stopping || blx__unit_is_up(last)) &&
-		(status->exit_signal == SIGKILL ? is_overdue || was_stopping
-						: is_overdue && strstr(status->sub, "sigkill"))) {
+	if (strcmp(status->sub, "stop-sigkill") == 0 ||
+		(was_stopping && status->exit_signal == SIGKILL)) {
 		entry->outcome.was_killed = true;
 		entry->outcome.has_told_kill = false;
 	}
