@@ -21,7 +21,7 @@
 /* Numbers a request for that state, Running or Stopped. Returns the number. */
 int64_t blx__requests_add(struct blx__requests *requests, int wanted);
 
-/* Returns the number of the last request; 0: there was none. */
+/* Returns the number of the last request; 0: none. */
 int64_t blx__requests_last(const struct blx__requests *requests);
 
 /* Returns the number of the last request if it is open and asks for that state. Otherwise 0. */

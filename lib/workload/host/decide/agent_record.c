@@ -42,8 +42,8 @@ void blx__agent_report(
 		blx__service_set_unreachable(service, step->reach.unreachable_ports);
 	}
 	if (step->is_note || step->is_readiness) {
-		/* The host repeats a note once the leader has cleared its reason. The end of a run
-		 * is told only once. */
+		/* The host repeats a note once the leader has cleared its reason. It reports the
+		 * end of a run only once. */
 		if (!blx__reason_is_standing(service) || step->job_state != BLX__JOB_NONE) {
 			(void)blx__service_explain(service, step->reason, step->detail);
 		}
