@@ -42,8 +42,6 @@ CIRCLES = {
         "a step places the address of a deployment by the ready copies of the scene",
     frozenset("cluster/shard/planner cluster/shard/removal cluster/shard/removal_v5".split()):
         "a removal writes maps by the planner, which below cluster version 6 asks the removal who is leaving",
-    frozenset("workload/host/decide/agent workload/host/decide/stay_host".split()):
-        "one decision of a host: for any service, and for one that stays without a quorum",
     frozenset("workload/leader/decide/copies/copies workload/leader/decide/copies/rollout".split()):
         "one decider: a rollout replaces copies, and both wait for the minimum",
     frozenset("workload/leader/decide/copies/census workload/leader/decide/copies/choose "
