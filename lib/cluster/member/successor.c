@@ -7,14 +7,13 @@
 #include "core/base/format.h"
 #include "store/request/target.h"
 
-/* A voter that is connected to the leader, and silent, has probably failed. So has one that the
- * leader lacks, if the members do not report their links. */
+/* A voter that is merely slow counts, because the check of the change waits for its answer. If the
+ * members do not report their links, a voter that the leader lacks has probably failed. */
 static bool has_link(const struct blx__node *node, uint64_t from, uint64_t to)
 {
 	uint64_t own = node->identity.id;
-	bool may_be_up = blx__group_reaches(node->group, to) ||
-			 (blx__group_version(node->group) >= BLX__FORMAT_LINKS &&
-				 !blx__links_have(&node->links, node->group, own, to));
+	bool may_be_up = to == own || blx__group_version(node->group) >= BLX__FORMAT_LINKS ||
+			 blx__links_have(&node->links, node->group, own, to);
 
 	return may_be_up && (from == to || blx__links_have(&node->links, node->group, from, to));
 }
