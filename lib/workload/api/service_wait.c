@@ -70,9 +70,13 @@ static int judge_request(struct look *look, blx_error *error)
 	}
 	blx__service_add_outcomes_v5(service, is_ready, wait->is_restart);
 	stored = blx__requests_find(&service->requests, wait->request);
-	if (stored == NULL || (wait->from != NULL && stored->result == BLX__RESULT_DONE &&
-				      strcmp(service->owner, wait->from) == 0)) {
+	if (stored == NULL) {
 		return BLX__AWAIT_PENDING;
+	}
+	if (wait->from != NULL && stored->result == BLX__RESULT_DONE &&
+		strcmp(service->owner, wait->from) == 0) {
+		return blx__error_set(
+			error, BLX_ECONFLICT, "%s: it has returned to %s", wait->name, wait->from);
 	}
 	return tell_outcome(wait, stored, error);
 }
