@@ -182,6 +182,10 @@ enum blx_record_kind {
 	 *	draining         boolean: an operator drains the node, whatever its health
 	 *	drain_deadline   time at which remaining services are stopped; 0: none
 	 *	copy_data        1: the drain takes local data along
+	 *	drain_result     of the last drain: "None", "Pending", "Done", "Overruled", or
+	 *	                 "Failed" while all that is left needs an operator. Written by the
+	 *	                 leader, like the next
+	 *	drain_cause      why it has failed, for people
 	 *	maintenance      boolean: it gets no services, and its own are in maintenance
 	 *	shutting_down    boolean: the host shuts down, or has not booted since. It gets no
 	 *	                 services. Written by its member
@@ -294,6 +298,8 @@ enum blx_record_kind {
 	 *	                 enum blx_reason and text of the failure; None: it has not failed
 	 *	services         list: all services that it moves, if they are a colocation
 	 *	ended_at         time, set for completed migrations
+	 *	result           likewise: "Done", "Failed", or "Overruled" by a later request.
+	 *	                 "None" before the end, and below cluster version 6
 	 *
 	 * Only for a VM, or for a service whose local data is copied:
 	 *	mode             enum blx_migration_mode
@@ -443,7 +449,7 @@ enum blx_reason {
 	BLX_REASON_STOP_FAILED = 6,       /* the unit did not stop in time */
 	BLX_REASON_MANAGER_SILENT = 7,    /* the host's service manager does not answer */
 	BLX_REASON_FAILED_TOO_OFTEN = 8,  /* the service leaves a node where it kept failing */
-	BLX_REASON_NODE_DRAINED = 9,      /* the service leaves a node that is drained */
+	BLX_REASON_NODE_DRAINED = 9,      /* a drain moves it, or has ended its migration */
 	BLX_REASON_ACCEPTED = 10,         /* the target can run the service */
 	BLX_REASON_REFUSED = 11,          /* the target cannot run the service */
 	BLX_REASON_NODE_SILENT = 12,      /* the target did not answer in time */

@@ -321,15 +321,17 @@ BLX_API int blx_service_reassign(blx_client *client, const char *name, const cha
  * Drains a node: migrates all its services away, by priority, highest first, then by name.
  * /:config/drain.parallel limits the number of simultaneous migrations. A service that fits
  * on no other node stays. Services that are still there after deadline_ms (0: no deadline)
- * are stopped and wait for a node.
+ * are stopped and wait for a node. A migration to the node is rolled back, unless the node has the
+ * service already.
  */
 BLX_API int blx_host_drain(blx_client *client, const char *node, uint32_t deadline_ms,
 	uint32_t timeout_ms, blx_error *error);
 /*
- * Waits until the node is empty: no service is managed there, may run there or was last
- * seen there. BLX_ETIMEOUT: the message names the remaining services, and why one of them has not
- * left; the drain continues. Call this before blx_member_remove() of a host. Otherwise its services
- * must wait until its host lease has expired. A node that does not exist counts as empty.
+ * Waits until the node is empty: no service is on it, on its way to it, or on its way from it.
+ * BLX_ETIMEOUT: the message names the remaining services, and why one of them has not left; the
+ * drain continues. BLX_ECONFLICT: the drain was ended during the call. Call this before
+ * blx_member_remove() of a host. Otherwise its services must wait until its host lease has expired.
+ * A node that does not exist counts as empty.
  */
 BLX_API int blx_host_drain_wait(
 	blx_client *client, const char *node, uint32_t timeout_ms, blx_error *error);
@@ -349,8 +351,8 @@ BLX_API int blx_host_undrain(
  * A service that moves with an earlier one of its colocation names that one in "with". Free the
  * array with blx_free().
  *
- * BLX_ENOENT: no such node. BLX_ECONFLICT: it is Failed or in maintenance. After other errors, some
- * services may have moved, and the call can be repeated.
+ * BLX_ENOENT: no such node. BLX_ECONFLICT: it is Failed, in maintenance, or drained again. After
+ * other errors, some services may have moved, and the call can be repeated.
  */
 BLX_API int blx_host_restore(blx_client *client, const char *node, int is_dry_run,
 	const blx_service_opts *opts, char **ret_moves, blx_error *error);

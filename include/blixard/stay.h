@@ -29,7 +29,8 @@ extern "C" {
  * blx_service_restart(), work.
  *
  * To begin, the call waits until the host of a running service has confirmed that. BLX_ETIMEOUT:
- * it has not; the maintenance has begun anyway. BLX_ENOENT "Service not found".
+ * it has not; the maintenance has begun anyway. BLX_ECONFLICT: the maintenance was ended meanwhile.
+ * BLX_ENOENT "Service not found".
  */
 BLX_API int blx_service_set_maintenance(
 	blx_client *client, const char *name, int is_on, uint32_t timeout_ms, blx_error *error);
