@@ -100,7 +100,8 @@ expect 0 "" blx stop needy --wait
 expect 0 "" blx svc rm needy
 
 echo "-- a crash just after the start ends it"
-expect 1 "service brief is not ready: " blx apply - --wait <<<"services: {brief: {wanted: running, command: [/bin/sh, -c, 'sleep 0.5; exit 1']}}"
+echo "services: {brief: {wanted: running, command: [/bin/sh, -c, 'sleep 0.5; exit 1']}}" >"$dir/brief.yaml"
+expect 1 "service brief is not ready: " blx apply "$dir/brief.yaml" --wait
 expect 0 "" blx stop brief --wait
 expect 0 "" blx svc rm brief
 
