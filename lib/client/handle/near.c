@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "store/kv/json.h"
 #include "store/record/cluster/zone.h"
+#include "store/request/currency.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -164,12 +165,10 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *hello, void
 static bool is_current(const struct blx__response *response)
 {
 	json_t *status = blx__json_loadb((const char *)response->body, response->body_len, 0);
-	const json_t *age = json_object_get(status, "replica_age_ms");
-	json_int_t heard_ms = json_integer_value(json_object_get(status, "leader_age_ms"));
+	struct blx__currency currency = blx__currency_decode(status);
 	bool is = json_is_string(json_object_get(status, "leader")) &&
-		  json_is_true(json_object_get(status, "caught_up")) && json_is_integer(age) &&
-		  heard_ms >= 0 && json_integer_value(age) >= 0 &&
-		  json_integer_value(age) - heard_ms <= LAG_MAX_MS;
+		  !blx__currency_is_outdated(currency) &&
+		  blx__currency_lag_ms(currency) <= LAG_MAX_MS;
 
 	json_decref(status);
 	return is;

@@ -8,16 +8,10 @@
 #include "core/base/opts.h"
 #include "core/os/cancel.h"
 #include "store/kv/json.h"
+#include "store/request/currency.h"
 
 #include <blixard/blixard.h>
 #include <string.h>
-
-/* A follower notices the loss of its leader within two election timeouts, and a split vote takes
- * two more. */
-#define ELECTION_TIMEOUTS_MAX 4
-
-/* For a member whose status does not name its election timeout. */
-#define ELECTION_TIMEOUT_MS 1000
 
 /* A leader confirms a replica in one round trip. One that lags, as with a full disk, is never
  * confirmed, so its reader would wait for the whole timeout. */
@@ -54,19 +48,6 @@ void blx_staleness_init(blx_staleness *staleness)
 	if (staleness != NULL) {
 		*staleness = (blx_staleness)BLX_STALENESS_INIT;
 	}
-}
-
-/* Returns the age beyond which no ordinary election explains the silence. */
-static uint64_t read_status(const json_t *status, blx_staleness *staleness)
-{
-	const json_t *age = json_object_get(status, "replica_age_ms");
-	json_int_t election_ms = json_integer_value(json_object_get(status, "election_timeout_ms"));
-
-	staleness->age_ms = json_is_integer(age) ? (uint64_t)json_integer_value(age) : UINT64_MAX;
-	staleness->has_leader = json_is_string(json_object_get(status, "leader"));
-	staleness->host_lease_expired = json_is_true(json_object_get(status, "host_lease_expired"));
-	return ELECTION_TIMEOUTS_MAX *
-	       (uint64_t)(election_ms > 0 ? election_ms : ELECTION_TIMEOUT_MS);
 }
 
 /* Reads the path for the sake of its group. Without a path, group 0 counts. */
@@ -113,8 +94,7 @@ int blx_staleness_get(blx_client *client, const char *path, uint32_t timeout_ms,
 	blx_read_info info = BLX_READ_INFO_INIT;
 	blx_read_opts opts = BLX_READ_OPTS_INIT;
 	json_t *status = NULL;
-	uint64_t limit_ms;
-	bool is_starting;
+	struct blx__currency currency;
 	int rv;
 
 	if (client == NULL || ret_staleness == NULL) {
@@ -126,22 +106,24 @@ int blx_staleness_get(blx_client *client, const char *path, uint32_t timeout_ms,
 	if (rv != 0) {
 		return rv;
 	}
-	limit_ms = read_status(status, &found);
+	currency = blx__currency_decode(status);
+	found.has_leader = json_is_string(json_object_get(status, "leader"));
+	found.host_lease_expired = json_is_true(json_object_get(status, "host_lease_expired"));
 	if (path != NULL && json_object_get(status, "shards") != NULL) {
 		opts.timeout_ms = blx__left_ms(until_ns);
 		opts.consistency = BLX_READ_LOCAL;
 		(void)blx__cancel_keep(probe(client, path, &opts, &info, NULL));
-		found.age_ms = info.age_ms > found.age_ms ? info.age_ms : found.age_ms;
+		currency.age_ms = info.age_ms > currency.age_ms ? info.age_ms : currency.age_ms;
 	}
-	/* A new leader is heard before it knows what is committed. */
-	is_starting = json_is_false(json_object_get(status, "caught_up"));
+	found.age_ms = currency.age_ms;
 	json_decref(status);
-	if (found.age_ms > limit_ms && found.has_leader && !is_starting) {
+	/* At a start, a new leader is heard before it knows what is committed. */
+	if (blx__currency_is_outdated(currency) && found.has_leader && currency.has_caught_up) {
 		uint64_t soon_ns = blx__until_ns(LAG_WAIT_MS);
 
 		until_ns = soon_ns < until_ns ? soon_ns : until_ns;
 	}
-	if (found.age_ms > limit_ms || is_starting || found.host_lease_expired) {
+	if (blx__currency_is_outdated(currency) || found.host_lease_expired) {
 		rv = confirm(client, path, until_ns, &found, error);
 	}
 	if (rv == 0) {

@@ -5,6 +5,7 @@
 
 #include "cluster/group/behind.h"
 #include "cluster/group/compare.h"
+#include "cluster/group/contact.h"
 #include "cluster/group/divergence.h"
 #include "cluster/group/group.h"
 #include "cluster/group/io/disk.h"
@@ -91,6 +92,7 @@ struct blx__group {
 
 	_Atomic uint64_t heard_ns; /* ANY THREAD: when a leader was last heard; 0: never */
 	_Atomic bool is_leader;    /* ANY THREAD */
+	struct blx__contact contact;
 	struct blx__counters counters;
 	struct blx__measures measures;
 	struct blx__traces traces;

@@ -6,9 +6,6 @@
 #include "cluster/group/version.h"
 #include "core/base/time.h"
 
-/* As for blx_staleness_get(). */
-#define OUTDATED_TIMEOUTS 4
-
 static void add_state(struct blx__group *group, struct blx__metrics *out)
 {
 	const struct blx__member *self = blx__group_member(group, group->info.identity->id);
@@ -22,9 +19,7 @@ static void add_state(struct blx__group *group, struct blx__metrics *out)
 	blx__metric_gauge(out, "is_caught_up", group->info.caught_up,
 		"1 if this member has caught up since its start.");
 	blx__metric_gauge(out, "replica_is_outdated",
-		!group->info.caught_up ||
-			blx__group_age_ms(group) >
-				OUTDATED_TIMEOUTS * blx__group_timeout_ns(group) / BLX__NS_PER_MS,
+		blx__currency_is_outdated(blx__group_currency(group)),
 		"1 if no leader has confirmed this replica for four election timeouts, or since "
 		"its "
 		"start.");

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_group = static_library('blx-group',
   files(
-    'batch.c', 'behind.c', 'clock.c', 'clone_v5.c', 'compare.c', 'distance.c', 'divergence.c', 'emptied.c',
+    'batch.c', 'behind.c', 'clock.c', 'clone_v5.c', 'compare.c', 'contact.c', 'distance.c',
+    'divergence.c', 'emptied.c',
     'flow.c', 'frames.c', 'fsm.c', 'group.c', 'measures.c', 'own_write.c', 'notices.c', 'poll.c', 'proposals.c',
     'proposals_fit.c', 'quiet.c', 'read_lease.c', 'reads.c', 'release.c', 'requests.c',
     'rollback.c', 'sleep.c', 'state.c', 'trace.c', 'version.c', 'vet.c', 'voter_clocks.c',

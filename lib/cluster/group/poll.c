@@ -146,10 +146,7 @@ void blx__group_publish_role(struct blx__group *group)
 
 void blx__group_tick(struct blx__group *group)
 {
-	if (blx__group_is_leader(group) && blx__group_has_contact(group)) {
-		/* If this leader is deposed, its replica counts as current up to now. */
-		atomic_store(&group->heard_ns, blx__group_now_ns(group));
-	}
+	blx__contact_tick(group);
 	blx__disk_tick(&group->disk);
 	blx__io_prune(group->io);
 	blx__fetchers_tick(group);

@@ -204,6 +204,7 @@ static void round_begin_as_leader(struct blx__reads *reads)
 	INVARIANT(blx__list_empty(&reads->round)); /* a read never joins a round under way */
 	blx__list_splice(&reads->round, &reads->wanted);
 	reads->probing = true;
+	reads->is_round_due = false;
 	reads->nonce++;
 	reads->group->counters.read_rounds++;
 	reads->term = blx__group_term(group);
@@ -280,6 +281,7 @@ static void round_begin_at_leader(struct blx__reads *reads, uint64_t leader)
 	blx__list_splice(&reads->round, &reads->wanted);
 	group->calls++;
 	reads->asking = true;
+	reads->is_round_due = false;
 	reads->asked = leader;
 	reads->nonce++;
 	reads->group->counters.read_rounds++;
@@ -292,8 +294,9 @@ void blx__reads_pump(struct blx__reads *reads)
 	struct blx__group *group = reads->group;
 	uint64_t leader;
 
-	if (reads->probing || reads->asking || blx__list_empty(&reads->wanted) ||
-		group->info.failed) {
+	if (reads->probing || reads->asking || group->info.failed ||
+		(blx__list_empty(&reads->wanted) &&
+			(!reads->is_round_due || group->info.stopping))) {
 		return;
 	}
 	if (blx__group_is_leader(group)) {
@@ -335,6 +338,7 @@ void blx__reads_applied(struct blx__reads *reads, uint64_t applied)
 		/* later rounds were noted later */
 		INVARIANT(reads->ended_noted_ns >= atomic_load(&reads->current_ns));
 		atomic_store(&reads->current_ns, reads->ended_noted_ns);
+		blx__contact_confirm(reads->group, reads->ended_noted_ns);
 		reads->ended_noted_ns = 0;
 	}
 	blx__read_lease_applied(&reads->group->read_lease, applied);

@@ -38,6 +38,7 @@ struct blx__reads {
 	struct blx__list round;   /* reads of the round under way */
 	bool probing;             /* this leader's round is under way */
 	bool asking;              /* a question to the leader is under way */
+	bool is_round_due;        /* even if no read waits (contact.h) */
 	uint64_t asked;           /* the member that this question went to */
 	uint64_t nonce;
 	uint64_t term;

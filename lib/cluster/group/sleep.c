@@ -36,7 +36,7 @@ bool blx__group_follow_asleep(struct blx__group *group, uint64_t leader, uint64_
 {
 	if (blx__raft_leader(group->info.raft) == leader && has_applied_all(group) &&
 		blx__raft_committed(group->info.raft) == commit) {
-		atomic_store(&group->heard_ns, blx__group_now_ns(group));
+		blx__contact_note(group, blx__group_now_ns(group));
 		blx__io_sleep(group->io);
 		return true;
 	}
@@ -49,8 +49,7 @@ bool blx__group_follow_asleep(struct blx__group *group, uint64_t leader, uint64_
 
 void blx__group_hear_asleep(struct blx__group *group, uint64_t now_ns)
 {
-	/* A full barrier would wait for the cache miss at each replica. */
-	atomic_store_explicit(&group->heard_ns, now_ns, memory_order_release);
+	blx__contact_note(group, now_ns);
 }
 
 void blx__group_wake(struct blx__group *group)

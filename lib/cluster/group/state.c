@@ -118,9 +118,14 @@ uint64_t blx__group_age_ms(struct blx__group *group)
 	/* In this order, because a message sets them in the other one. */
 	uint64_t heard_ns = atomic_load(&group->heard_ns);
 	uint64_t current_ns = blx__behind_current_ns(&group->behind, heard_ns);
+	uint64_t broken_ns = atomic_load(&group->contact.broken_ns);
+	bool is_leader = atomic_load(&group->is_leader);
 
-	if (atomic_load(&group->is_leader)) {
+	if (is_leader && broken_ns == 0) {
 		return 0;
+	}
+	if (broken_ns != 0 && (is_leader || broken_ns < current_ns)) {
+		current_ns = broken_ns;
 	}
 	return current_ns == 0 ? UINT64_MAX
 			       : (blx__group_now_ns(group) - current_ns) / BLX__NS_PER_MS;
@@ -147,16 +152,6 @@ struct blx__io_floor blx__group_last_entry(const struct blx__group *group)
 void blx__group_hard_state(const struct blx__group *group, uint64_t *ret_term, uint64_t *ret_vote)
 {
 	blx__io_hard_state(group->io, ret_term, ret_vote);
-}
-
-void blx__group_hear_leader(struct blx__group *group, uint64_t commit)
-{
-	struct blx__behind_mark mark = {.commit = commit, .at_ns = blx__group_now_ns(group)};
-
-	if (commit > blx__raft_applied(group->info.raft)) {
-		blx__behind_hear(&group->behind, &mark, atomic_load(&group->heard_ns));
-	}
-	atomic_store(&group->heard_ns, mark.at_ns);
 }
 
 /* A follower has caught up when it has applied two things: all that the leader had committed

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/member/lagging.h"
 
+#include "cluster/group/contact.h"
 #include "cluster/group/group.h"
 #include "core/base/time.h"
 
@@ -9,10 +10,10 @@
 
 static bool is_behind(struct blx__group *group)
 {
-	uint64_t timeout_ms = blx__group_info(group)->opts.election_timeout_ms;
-	uint64_t silence_ms = blx__group_leader_age_ms(group);
+	struct blx__currency currency = blx__group_currency(group);
 
-	return silence_ms <= timeout_ms && blx__group_age_ms(group) > silence_ms + timeout_ms;
+	return currency.silence_ms <= currency.election_ms &&
+	       blx__currency_lag_ms(currency) > currency.election_ms;
 }
 
 void blx__lagging_tick(struct blx__lagging *lagging, struct blx__group *group)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The member's status: the answer to BLX__OP_STATUS. */
+#include "cluster/group/contact.h"
 #include "cluster/group/stats.h"
 #include "cluster/member/impl.h"
 #include "core/base/mem.h"
@@ -233,7 +234,7 @@ static void add_contents(const struct blx__machine_stats *stats, bool all, json_
 static void add_progress(struct blx__node *node, bool all, json_t *root)
 {
 	uint64_t age = blx__group_leader_age_ms(node->group);
-	uint64_t replica_age = blx__group_age_ms(node->group);
+	uint64_t replica_age = blx__group_currency(node->group).age_ms;
 	struct blx__machine_stats stats;
 
 	blx__machine_stats_get(blx__group_machine(node->group), &stats);

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/texts.h"
+#include "cluster/group/contact.h"
 #include "cluster/group/group.h"
 #include "cluster/group/release.h"
 #include "cluster/group/membership/removed.h"
@@ -46,10 +47,10 @@ struct waiting {
 
 static bool is_stalled(struct blx__group *group)
 {
+	struct blx__currency currency = blx__group_currency(group);
+
 	return blx__group_info(blx__group_system(group))->removed ||
-	       blx__group_age_ms(group) >
-		       STALLED_TIMEOUTS *
-			       (uint64_t)blx__group_info(group)->opts.election_timeout_ms;
+	       currency.age_ms > STALLED_TIMEOUTS * currency.election_ms;
 }
 
 /* An empty answer would tell the watcher that nothing has changed. */

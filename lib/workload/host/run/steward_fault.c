@@ -4,6 +4,7 @@
 #include "workload/host/run/steward.h"
 
 #include "cluster/group/clone_v5.h"
+#include "cluster/group/contact.h"
 #include "cluster/group/group.h"
 #include "cluster/group/io/disk.h"
 #include "core/base/assert.h"
@@ -43,8 +44,8 @@ struct blx__lease_facts blx__steward_lease_facts(const struct blx__steward *stew
 
 	return (struct blx__lease_facts){.has_lapsed = has_lapsed(steward, lease_ns),
 		.awaits_revision = steward->confirmed,
-		.is_outdated = !blx__group_info(group)->caught_up ||
-			       blx__group_age_ms(group) >= lease_ns / BLX__NS_PER_MS,
+		.is_outdated = !blx__currency_is_within(
+			blx__group_currency(group), lease_ns / BLX__NS_PER_MS),
 		.is_disk_full = blx__disk_is_full(group, blx__group_own_id(group)),
 		.owes_hold = blx__agent_owes_hold(&steward->agent),
 		.is_resuming = is_resuming(steward),

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/group/contact.h"
+
+#include "cluster/group/impl.h"
+#include "core/base/time.h"
+#include "core/os/suspension.h"
+
+/* A sleeping group is heard at every third heartbeat (shard/beat.h). */
+#define GAP_HEARTBEATS 5
+
+/* Returns the longest pause in the contact that is no gap. */
+static uint64_t pause_max_ns(const struct blx__group *group)
+{
+	uint64_t beats_ns = GAP_HEARTBEATS * BLX__NS_PER_MS * group->info.opts.heartbeat_ms;
+	uint64_t half_ns = blx__group_timeout_ns(group) / 2;
+
+	return beats_ns > half_ns ? beats_ns : half_ns;
+}
+
+/* A calm member leaves out most ticks of the other groups that it leads (shard/calm.h). So these
+ * have a gap only if the whole member was paused. */
+static bool is_gap(const struct blx__group *group, uint64_t heard_ns, uint64_t now_ns)
+{
+	if (heard_ns == 0 || now_ns <= heard_ns + pause_max_ns(group)) {
+		return false;
+	}
+	return group->info.system == NULL || !atomic_load(&group->is_leader) ||
+	       group->info.system->contact.woke_ns > heard_ns;
+}
+
+static void open_gap(struct blx__group *group, uint64_t heard_ns, uint64_t now_ns)
+{
+	if (atomic_load(&group->contact.broken_ns) == 0) {
+		atomic_store(&group->contact.broken_ns, heard_ns);
+	}
+	group->contact.resumed_ns = now_ns;
+	group->reads.is_round_due = true;
+}
+
+void blx__contact_note(struct blx__group *group, uint64_t now_ns)
+{
+	uint64_t heard_ns = atomic_load_explicit(&group->heard_ns, memory_order_relaxed);
+
+	if (is_gap(group, heard_ns, now_ns)) {
+		open_gap(group, heard_ns, now_ns);
+	}
+	/* A full barrier would wait for the cache miss at each sleeping replica. */
+	atomic_store_explicit(&group->heard_ns, now_ns, memory_order_release);
+}
+
+void blx__group_hear_leader(struct blx__group *group, uint64_t commit)
+{
+	struct blx__behind_mark mark = {.commit = commit, .at_ns = blx__group_now_ns(group)};
+
+	if (commit > blx__raft_applied(group->info.raft)) {
+		blx__behind_hear(&group->behind, &mark, atomic_load(&group->heard_ns));
+	}
+	blx__contact_note(group, mark.at_ns);
+}
+
+void blx__contact_confirm(struct blx__group *group, uint64_t current_ns)
+{
+	struct blx__contact *contact = &group->contact;
+	uint64_t broken_ns = atomic_load(&contact->broken_ns);
+
+	if (broken_ns != 0 && current_ns >= contact->resumed_ns) {
+		atomic_store(&contact->broken_ns, 0);
+		contact->absent_ns = 0;
+		group->reads.is_round_due = false;
+	} else if (broken_ns != 0 && current_ns > broken_ns) {
+		atomic_store(&contact->broken_ns, current_ns); /* a further gap has followed */
+	}
+}
+
+/* Returns how long the host was suspended since the last tick, if that is a gap. */
+static uint64_t new_absence_ns(const struct blx__group *system, uint64_t suspended_ns)
+{
+	const struct blx__contact *contact = &system->contact;
+
+	return contact->ticked_ns != 0 &&
+			       suspended_ns > contact->suspended_ns + pause_max_ns(system)
+		       ? suspended_ns - contact->suspended_ns
+		       : 0;
+}
+
+static void note_absence(struct blx__group *system)
+{
+	struct blx__contact *contact = &system->contact;
+	uint64_t suspended_ns = blx__suspended_ns(system->info.env);
+	uint64_t absent_ns = new_absence_ns(system, suspended_ns);
+	uint64_t heard_ns = atomic_load(&system->heard_ns);
+	uint64_t now_ns = blx__group_now_ns(system);
+
+	if (absent_ns != 0 && heard_ns != 0) {
+		open_gap(system, heard_ns, now_ns);
+		contact->absent_ns += absent_ns;
+	}
+	if (absent_ns != 0 || is_gap(system, contact->ticked_ns, now_ns)) {
+		contact->woke_ns = now_ns;
+	}
+	contact->suspended_ns = suspended_ns;
+	contact->ticked_ns = now_ns;
+}
+
+void blx__contact_tick(struct blx__group *group)
+{
+	if (group->info.system == NULL) {
+		note_absence(group);
+	}
+	if (blx__group_is_leader(group) && blx__group_has_contact(group)) {
+		/* If this leader is deposed, its replica counts as current up to now. */
+		blx__contact_note(group, blx__group_now_ns(group));
+	}
+	/* A round that has failed is repeated. One that is confirmed only has to be applied. */
+	group->reads.is_round_due =
+		atomic_load(&group->contact.broken_ns) != 0 && group->reads.ended_noted_ns == 0;
+}
+
+/* A leader that was paused has yet to notice that at its next tick. */
+static uint64_t unnoticed_ms(struct blx__group *group)
+{
+	uint64_t heard_ns = atomic_load(&group->heard_ns);
+	uint64_t now_ns = blx__group_now_ns(group);
+
+	return is_gap(group, heard_ns, now_ns) ? (now_ns - heard_ns) / BLX__NS_PER_MS : 0;
+}
+
+struct blx__currency blx__group_currency(struct blx__group *group)
+{
+	struct blx__currency currency = {
+		.has_caught_up = group->info.caught_up && !blx__group_system(group)->info.removed,
+		.age_ms = blx__group_age_ms(group),
+		.silence_ms = blx__group_leader_age_ms(group),
+		.election_ms = group->info.opts.election_timeout_ms};
+
+	if (currency.age_ms == 0 && atomic_load(&group->is_leader)) {
+		currency.age_ms = unnoticed_ms(group);
+	}
+	if (currency.age_ms != UINT64_MAX && group->info.system == NULL) {
+		uint64_t absent_ns = group->contact.absent_ns +
+				     new_absence_ns(group, blx__suspended_ns(group->info.env));
+
+		currency.age_ms += absent_ns / BLX__NS_PER_MS;
+	}
+	return currency;
+}
