@@ -103,7 +103,7 @@ CIRCLES = {
               "systemd/units/unit_deliver systemd/units/unit_gate systemd/units/unit_gater systemd/units/unit_manager "
               "systemd/units/unit_notice systemd/units/unit_outcome systemd/units/unit_release "
               "systemd/units/unit_remake systemd/units/unit_setup systemd/units/unit_stay systemd/units/unit_steps "
-              "systemd/units/unit_lacks systemd/units/unit_needs "
+              "systemd/units/unit_lacks systemd/units/unit_needs systemd/units/unit_ping "
               "systemd/units/parts/gate systemd/units/parts/steps systemd/units/parts/watch "
               "systemd/units/unit_audit systemd/units/unit_note systemd/units/unit_remains "
               "systemd/units/unit_watch_gate systemd/units/unit_watch_report "

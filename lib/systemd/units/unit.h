@@ -93,6 +93,9 @@ struct blx__unit_setup {
 /* The sub-state of a workload that runs, and whose driver says that it is not ready. */
 #define BLX__SUB_NOT_READY "not-ready"
 
+/* The sub-state beside BLX_UNIT_LOST if the manager exists, but does not answer. */
+#define BLX__SUB_HANGS "hangs"
+
 /* An operation on a unit. The asker owns its memory until done(). Each unit has one
  * operation at a time, but a stop cancels a start that is under way. */
 struct blx__unit_call {

@@ -109,6 +109,7 @@ static void on_up(sd_bus *bus, void *data)
 	(void)sd_bus_call_method_async(bus, NULL, BLX__SD_DEST, BLX__SD_PATH, BLX__SD_MANAGER,
 		"Subscribe", NULL, NULL, "");
 	(void)blx__timer_start_ms(manager->owner->env, &manager->resume, 0);
+	blx__unit_ping_begin(manager);
 	blx__unit_notice_manager(manager);
 	blx__unit_watches_read(manager, NULL);
 }
@@ -117,6 +118,7 @@ static void on_down(void *data)
 {
 	struct blx__unit_manager *manager = data;
 
+	blx__unit_ping_end(manager);
 	blx__unit_ends_clear(manager->ends);
 	blx__unit_calls_lost(manager, BLX_ECONNECT);
 	blx__unit_watches_lost(manager);
@@ -355,6 +357,7 @@ static void op_close(struct blx__units *units, void (*cb)(void *data), void *dat
 		blx__unit_calls_lost(manager, BLX_ECANCELED);
 		blx__unit_watches_end(manager);
 		blx__unit_guard_forget(manager);
+		blx__unit_ping_end(manager);
 		bus->closing++;
 		blx__timer_stop(bus->env, &manager->idle);
 		blx__timer_stop(bus->env, &manager->resume);

@@ -100,8 +100,23 @@ struct blx__unit_manager {
 		struct blx__timer retry;
 		sd_bus_slot *slot;
 	} guard;
+	struct {
+		struct blx__timer timer; /* runs while the manager is connected */
+		sd_bus_slot *slot;       /* of the ping in flight */
+		unsigned missed;         /* intervals that have ended since the last answer */
+	} ping;
 	struct blx__timer idle; /* runs while nothing needs the manager; then it is left */
 };
+
+/* ---- unit_ping.c ---- */
+
+/* Call when the manager is connected, and when that ends. The second is idempotent. */
+void blx__unit_ping_begin(struct blx__unit_manager *manager);
+void blx__unit_ping_end(struct blx__unit_manager *manager);
+/* Returns whether the manager is connected, but has not answered for some seconds. */
+bool blx__unit_manager_hangs(const struct blx__unit_manager *manager);
+/* In unit_watch.c. Reports that to all watches, whose queries go on. */
+void blx__unit_watches_stall(struct blx__unit_manager *manager);
 
 /* ---- unit_address.c ---- */
 

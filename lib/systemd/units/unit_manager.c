@@ -69,6 +69,7 @@ static void leave(struct blx__unit_manager *manager)
 	blx__timer_stop(bus->env, &manager->resume);
 	blx__unit_reloads_end(manager);
 	blx__unit_guard_forget(manager);
+	blx__unit_ping_end(manager);
 	blx__list_remove(&manager->link);
 	bus->managers_count--;
 	bus->leaving++;

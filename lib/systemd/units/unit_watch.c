@@ -273,6 +273,16 @@ void blx__unit_watches_lost(struct blx__unit_manager *manager)
 	}
 }
 
+void blx__unit_watches_stall(struct blx__unit_manager *manager)
+{
+	struct blx__list *at;
+
+	blx__list_foreach (at, &manager->watches) {
+		(void)blx__timer_start_ms(manager->owner->env,
+			&blx__container_of(at, struct blx__watched, link)->lost, 0);
+	}
+}
+
 /* ---- changes of files ----------------------------------------------------------- */
 
 static void on_touched(struct blx__timer *timer)

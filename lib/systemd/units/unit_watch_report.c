@@ -143,5 +143,8 @@ void blx__watched_on_lost(struct blx__timer *timer)
 	status.size = sizeof status;
 	if (blx__bus_get(watched->manager->bus) == NULL) {
 		blx__watched_tell(watched, &status);
+	} else if (blx__unit_manager_hangs(watched->manager)) {
+		(void)snprintf(status.sub, sizeof status.sub, BLX__SUB_HANGS);
+		blx__watched_tell(watched, &status);
 	}
 }

@@ -170,6 +170,7 @@ static bool lacks_manager(const struct blx__agent_entry *entry)
 
 	return strncmp(entry->manager, "user", strlen("user")) == 0 && entry->known &&
 	       entry->status.active == BLX_UNIT_LOST &&
+	       strcmp(entry->status.sub, BLX__SUB_HANGS) != 0 &&
 	       agent->ops->mono_ns(agent->data) - entry->silent_ns >= NO_MANAGER_NS;
 }
 
