@@ -45,6 +45,26 @@ static void note_stuck_part(const struct blx__poll *poll, struct blx__agent_step
 	}
 }
 
+/* A start waits for the end of the last run. Once that exceeds its timeouts, the service is no
+ * longer merely starting. */
+static void note_late_stop(const struct blx__poll *poll, struct blx__agent_step *step)
+{
+	static const char text[] = "cannot start, because its last run has not stopped in time";
+	const struct blx__agent_wish *wish = poll->wish;
+	uint64_t limit_ns = 2 * (uint64_t)wish->stop_ms * BLX__NS_PER_MS;
+	bool is_noted = wish->cause_sum == blx__agent_cause_sum(text);
+	bool is_late = poll->status->active == BLX_UNIT_DEACTIVATING &&
+		       (is_noted || poll->state->stop_failed ||
+			       poll->now_ns - poll->state->stopping_ns >= limit_ns);
+
+	if (wish->seen == BLX_SERVICE_UNKNOWN && step->seen == BLX_SERVICE_UNKNOWN &&
+		!wish->migrating && !wish->said_lost && is_late != is_noted) {
+		step->is_note = true;
+		step->reason = is_late ? BLX_REASON_STOP_FAILED : BLX_REASON_NONE;
+		(void)snprintf(step->detail, sizeof step->detail, "%s", is_late ? text : "");
+	}
+}
+
 /* Reports that the service manager does not answer, so that a waiting operator can read why. */
 static void note_silence(const struct blx__poll *poll, struct blx__agent_step *step)
 {
@@ -110,13 +130,13 @@ static void note_readiness(const struct blx__poll *poll, int readiness, const ch
 }
 
 /* The record says Running until the unit is down, which a slow stop or a busy part may delay for
- * long. A restart that is due shows in the record already. */
+ * long. A restart that is due shows in the record already, and so does the migration of a VM. */
 static bool is_interrupted(const struct blx__poll *poll)
 {
 	const struct blx__agent_wish *wish = poll->wish;
 
-	return !blx__unit_is_up(poll->status) && !wish->vm && wish->job_state == BLX__JOB_NONE &&
-	       wish->restart <= wish->restarted &&
+	return !blx__unit_is_up(poll->status) && !(wish->vm && wish->migrating) &&
+	       wish->job_state == BLX__JOB_NONE && wish->restart <= wish->restarted &&
 	       (blx__poll_holds(poll, BLX__IF_SETTLED) || wish->said_unready);
 }
 
@@ -143,6 +163,12 @@ static bool is_stopped_by_eviction(const struct blx__poll *poll)
 	       !wish->stays && !wish->said_lost;
 }
 
+/* The unit has ended during a silence. The report of that replaces the note of the silence. */
+static bool would_pass_for_ready(const struct blx__poll *poll)
+{
+	return poll->wish->is_ready && !blx__unit_is_up(poll->status);
+}
+
 /* ---- all notes ------------------------------------------------------------------- */
 
 void blx__poll_add_notes(const struct blx__poll *poll, struct blx__agent_step *effects)
@@ -164,8 +190,12 @@ void blx__poll_add_notes(const struct blx__poll *poll, struct blx__agent_step *e
 		return;
 	}
 	(runs ? note_given_up : note_stuck_part)(poll, effects);
-	if (effects->seen == BLX_SERVICE_UNKNOWN && !effects->is_calm) {
+	if (effects->seen == BLX_SERVICE_UNKNOWN && !effects->is_calm &&
+		!(runs && would_pass_for_ready(poll))) {
 		note_silence(poll, effects);
+	}
+	if (runs && !effects->is_note) {
+		note_late_stop(poll, effects);
 	}
 	if (runs ? is_interrupted(poll) : is_stopped_by_eviction(poll)) {
 		note_interruption(poll, effects);

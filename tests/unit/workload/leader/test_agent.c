@@ -408,6 +408,50 @@ Test(agent, a_manager_that_is_silent_for_long_is_told_of_once_and_until_it_answe
 	cr_assert_eq(service.reason, BLX_REASON_NONE);
 }
 
+Test(agent, a_unit_that_has_ended_during_a_silence_is_not_ready_for_a_moment)
+{
+	given(BLX_UNIT_INACTIVE);
+	wish.seen = BLX_SERVICE_RUNNING;
+	wish.is_ready = wish.said_silent = true;
+	state.changed_ns = NOW;
+	when_decided();
+	then(0, 0);
+	cr_assert(!step.is_note && !step.is_readiness);
+}
+
+Test(agent, a_vm_is_not_ready_while_systemd_waits_to_boot_it_again)
+{
+	given(BLX_UNIT_ACTIVATING);
+	(void)strcpy(status.sub, "auto-restart");
+	wish.vm = true;
+	wish.seen = BLX_SERVICE_RUNNING;
+	state.set_up = 3;
+	when_decided();
+	cr_assert(step.is_readiness);
+	cr_assert_eq(step.readiness, BLX_READINESS_NOT_READY);
+}
+
+Test(agent, a_start_that_waits_for_a_late_stop_says_so_until_that_ends)
+{
+	given(BLX_UNIT_DEACTIVATING);
+	status.job = true;
+	state.stopping_ns = NOW - S / 2;
+	when_decided();
+	cr_assert(!step.is_note);
+	state.stopping_ns = NOW - S;
+	when_decided();
+	cr_assert(step.is_note);
+	cr_assert_eq(step.reason, BLX_REASON_STOP_FAILED);
+	wish.cause_sum = blx__agent_cause_sum(step.detail);
+	state.stopping_ns = NOW; /* a further kill */
+	when_decided();
+	cr_assert(!step.is_note);
+	status.active = BLX_UNIT_ACTIVATING;
+	when_decided();
+	cr_assert(step.is_note);
+	cr_assert_eq(step.reason, BLX_REASON_NONE);
+}
+
 Test(agent, a_silent_manager_does_not_replace_the_reason_of_the_leader)
 {
 	given(BLX_UNIT_LOST);
