@@ -296,9 +296,17 @@ struct verdicts record_begin_verdicts(struct ctx *ctx, const struct stale *stale
 {
 	struct verdicts verdicts = {.client = ctx->client, .opts = *READ_OPTS(ctx)};
 
-	blx__verdicts_note(
-		&verdicts, &stale->state, stale->state.host_lease_expired ? status_try(ctx) : NULL);
+	blx__verdicts_note(&verdicts, &stale->state, status_try(ctx));
 	return verdicts;
+}
+
+void record_end_verdicts(const struct ctx *ctx, struct verdicts *verdicts)
+{
+	if (verdicts->has_outdated && verdicts->flags == 0) {
+		hint(ctx, "blixard: this member's replica of a group with services is outdated, so "
+			  "some records may be old; see \"blixard shard status\"");
+	}
+	blx__verdicts_finish(verdicts);
 }
 
 bool record_judge(struct ctx *ctx, const blx_record *record, const struct stale *stale,
@@ -347,7 +355,7 @@ int record_verb_ls(struct ctx *ctx)
 
 	if (!ctx->json) {
 		print_table(ctx, &verdicts, list, data);
-		blx__verdicts_finish(&verdicts);
+		record_end_verdicts(ctx, &verdicts);
 		return EXIT_OK;
 	}
 	FOREACH_ENTRY (entry, list) {
@@ -356,7 +364,7 @@ int record_verb_ls(struct ctx *ctx)
 				stale_add(ctx, &stale, entry_json(ctx, &verdicts, &entry, data)));
 		}
 	}
-	blx__verdicts_finish(&verdicts);
+	record_end_verdicts(ctx, &verdicts);
 	return out_json(ctx, root);
 }
 

@@ -60,6 +60,8 @@ int record_verb_show(struct ctx *ctx);
 bool record_warn_elsewhere(struct ctx *ctx);
 /* Prepares to judge many records. Finish the result with blx__verdicts_finish(). */
 struct verdicts record_begin_verdicts(struct ctx *ctx, const struct stale *stale);
+/* Frees them, and warns if a sharded service was read from an outdated replica. */
+void record_end_verdicts(const struct ctx *ctx, struct verdicts *verdicts);
 /* Judges the service or VM of the first argument. Warns likewise, and returns whether it is as
  * wanted in this cluster. */
 bool record_judge(struct ctx *ctx, const blx_record *record, const struct stale *stale,

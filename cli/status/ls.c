@@ -253,7 +253,7 @@ static void add_records(struct overview *overview, int kind, int record_kind)
 		}
 		blx_record_free(record);
 	}
-	blx__verdicts_finish(&verdicts);
+	record_end_verdicts(ctx, &verdicts);
 }
 
 /* ---- the verb ------------------------------------------------------------------- */

@@ -6,6 +6,7 @@
 #include "client/kit/status.h"
 #include "core/base/mem.h"
 #include "core/os/cancel.h"
+#include "store/request/currency.h"
 
 #include <blixard/service.h>
 #include <stdio.h>
@@ -19,52 +20,73 @@ void blx__verdict_reader_check_replica(struct blx__verdict_reader *reader)
 	blx_staleness staleness = BLX_STALENESS_INIT;
 	uint32_t half_ms = blx__left_ms(reader->until_ns) / 2 + 1;
 	json_t *status = NULL;
-
-	(void)blx__cancel_keep(blx_staleness_get(
+	const json_t *shards;
+	const char *name;
+	int rv = blx__cancel_keep(blx_staleness_get(
 		reader->client, NULL, half_ms < CHECK_MS ? half_ms : CHECK_MS, &staleness, NULL));
-	reader->flags = staleness.is_stale ? BLX_VERDICT_OUTDATED : 0;
-	if (staleness.host_lease_expired &&
-		blx__cancel_keep(blx__status_load(
-			reader->client, blx__left_ms(reader->until_ns), &status, NULL)) == 0) {
-		const char *name = json_string_value(json_object_get(status, "name"));
 
-		(void)snprintf(
-			reader->lapsed, sizeof reader->lapsed, "%s", name != NULL ? name : "");
-		json_decref(status);
+	if (blx__cancel_keep(blx__status_load(
+		    reader->client, blx__left_ms(reader->until_ns), &status, NULL)) != 0) {
+		reader->flags = BLX_VERDICT_OUTDATED;
+		return;
 	}
+	staleness.is_stale = rv == 0 ? staleness.is_stale
+				     : blx__currency_is_outdated(blx__currency_decode(status));
+	reader->flags = staleness.is_stale ? BLX_VERDICT_OUTDATED : 0;
+	name = json_string_value(json_object_get(status, "name"));
+	(void)snprintf(reader->lapsed, sizeof reader->lapsed, "%s",
+		staleness.host_lease_expired && name != NULL ? name : "");
+	shards = json_object_get(status, "shards");
+	reader->group_limit_ms = json_integer_value(json_object_get(shards, "outdated")) > 0
+					 ? blx__currency_limit_ms(blx__currency_decode(status))
+					 : 0;
+	json_decref(status);
 }
 
-/* Returns the record of a node that is not sound, which the caller frees. Otherwise NULL. */
-static struct blx__host *load_unsound(struct blx__verdict_reader *reader, const char *name)
+/* Sets *ret_node to the record, unless the node is known to be sound. The caller frees it. */
+static struct blx__node_facts read_node(
+	struct blx__verdict_reader *reader, const char *name, struct blx__host **ret_node)
 {
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = blx__left_ms(reader->until_ns)};
-	struct blx__host *node =
-		json_object_get(reader->sound, name) == NULL ? blx__calloc(1, sizeof *node) : NULL;
+	const json_t *known = json_object_get(reader->sound, name);
+	BLX__CLEANUP_FREE struct blx__host *node = NULL;
+	struct blx__node_facts facts = {.condition = BLX__NODE_SOUND,
+		.member = json_integer_value(json_array_get(known, 0)),
+		.lease_epoch = json_integer_value(json_array_get(known, 1))};
+	int rv;
 
-	if (node == NULL) {
-		return NULL;
+	if (known != NULL) {
+		return facts;
 	}
-	if (blx__cancel_keep(blx__record_load(
-		    reader->client, BLX_RECORD_HOST, name, &opts, node, NULL, NULL)) == 0) {
-		blx__free(node->extra);
-		if (blx__node_condition_of(node) != BLX__NODE_SOUND) {
-			return node;
-		}
+	node = blx__calloc(1, sizeof *node);
+	rv = node == NULL ? BLX_ENOMEM
+			  : blx__cancel_keep(blx__record_load(reader->client, BLX_RECORD_HOST, name,
+				    &opts, node, NULL, NULL));
+	if (rv != 0) {
+		return (struct blx__node_facts){
+			.condition = rv == BLX_EPERM ? BLX__NODE_IGNORED : BLX__NODE_MISSING};
 	}
-	blx__free(node);
-	reader->sound = reader->sound != NULL ? reader->sound : json_object();
-	(void)json_object_set_new_nocheck(reader->sound, name, json_null());
-	return NULL;
+	blx__free(node->extra);
+	facts = blx__node_facts_of(node);
+	if (facts.condition == BLX__NODE_SOUND) {
+		reader->sound = reader->sound != NULL ? reader->sound : json_object();
+		(void)json_object_set_new_nocheck(reader->sound, name,
+			json_pack(
+				"[I, I]", (json_int_t)facts.member, (json_int_t)facts.lease_epoch));
+	}
+	*ret_node = node;
+	node = NULL;
+	return facts;
 }
 
 static int decide(struct blx__verdict_reader *reader, struct blx__service_facts facts,
 	struct blx__verdict_words words, char ret_cause[BLX_CAUSE_SIZE])
 {
 	bool needs_node = facts.is_wanted && facts.has_host;
-	BLX__CLEANUP_FREE struct blx__host *node =
-		needs_node ? load_unsound(reader, words.host) : NULL;
+	BLX__CLEANUP_FREE struct blx__host *node = NULL;
 	bool has_lapsed = needs_node && strcmp(words.host, reader->lapsed) == 0;
-	enum blx__verdict_cause cause = blx__verdict_decide(facts, blx__node_condition_of(node),
+	enum blx__verdict_cause cause = blx__verdict_decide(facts,
+		needs_node ? read_node(reader, words.host, &node) : blx__node_facts_of(NULL),
 		reader->flags | (has_lapsed ? BLX_VERDICT_LEASE_EXPIRED : 0));
 
 	words.node = node;
@@ -78,6 +100,34 @@ int blx__verdict_read(struct blx__verdict_reader *reader, const struct blx__serv
 	return decide(reader, blx__service_facts_of(service),
 		(struct blx__verdict_words){blx__service_host(service), service->detail},
 		ret_cause);
+}
+
+static bool is_group_outdated(const struct blx__verdict_reader *reader, const char *name)
+{
+	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = blx__left_ms(reader->until_ns)};
+	blx_read_info info = BLX_READ_INFO_INIT;
+	char path[BLX_NAME_SIZE + 32];
+	blx_value *value = NULL;
+	int rv;
+
+	(void)snprintf(path, sizeof path, "/:services/%s", name);
+	rv = blx__cancel_keep(blx_get(reader->client, path, &opts, &value, &info, NULL));
+	blx_value_free(value);
+	return rv != 0 || info.age_ms > reader->group_limit_ms;
+}
+
+int blx__verdict_read_named(struct blx__verdict_reader *reader, const char *name,
+	const struct blx__service *service, char ret_cause[BLX_CAUSE_SIZE])
+{
+	uint32_t flags = reader->flags;
+	int verdict;
+
+	if (reader->group_limit_ms != 0 && is_group_outdated(reader, name)) {
+		reader->flags |= BLX_VERDICT_OUTDATED;
+	}
+	verdict = blx__verdict_read(reader, service, ret_cause);
+	reader->flags = flags;
+	return verdict;
 }
 
 int blx__verdict_read_vm(struct blx__verdict_reader *reader, const struct blx__vm *vm,

@@ -14,17 +14,24 @@ struct blx__verdict_reader {
 	uint64_t until_ns;
 	uint32_t flags;             /* enum blx_verdict_flags, for all services */
 	char lapsed[BLX_NAME_SIZE]; /* the asked member, if its host lease has expired */
-	json_t *sound;              /* owned; its keys are nodes that need no further read */
+	json_t *sound;              /* owned; [member, lease_epoch] of each node that is sound */
+	/* The age at which a replica is outdated, if one of a group with services is. Else 0. */
+	uint64_t group_limit_ms;
 };
 
-/* Finds out whether the replica is outdated. After a failure it counts as current. */
+/* Finds out whether the replicas are outdated. After a failure they count as outdated. */
 void blx__verdict_reader_check_replica(struct blx__verdict_reader *reader);
 
-/* Return the enum blx_verdict. A node whose record the client cannot read counts as healthy. */
+/* Return the enum blx_verdict. A node whose record the client may not read is ignored. */
 int blx__verdict_read(struct blx__verdict_reader *reader, const struct blx__service *service,
 	char ret_cause[BLX_CAUSE_SIZE]);
 int blx__verdict_read_vm(struct blx__verdict_reader *reader, const struct blx__vm *vm,
 	char ret_cause[BLX_CAUSE_SIZE]);
+
+/* The same as the first, after blx__verdict_reader_check_replica(). It also asks the replica of the
+ * service's own group. */
+int blx__verdict_read_named(struct blx__verdict_reader *reader, const char *name,
+	const struct blx__service *service, char ret_cause[BLX_CAUSE_SIZE]);
 
 void blx__verdict_reader_finish(struct blx__verdict_reader *reader);
 

@@ -2,6 +2,7 @@
 /* The JSON is described in docs/schema/shard-status.json. */
 #include "cluster/shard/status.h"
 
+#include "cluster/group/contact.h"
 #include "cluster/shard/beat.h"
 #include "cluster/shard/run.h"
 #include "cluster/shard/status_locked.h"
@@ -370,6 +371,23 @@ void blx__shards_answer_locate(struct blx__shards *shards, struct blx__request *
 	blx__request_finish_buf(request, 0, &body);
 }
 
+/* Counts the groups with services whose replica here is outdated or missing. */
+static int count_outdated(const struct blx__shards *shards, bool must_have_leader)
+{
+	int count = 0;
+
+	for (unsigned i = 1; shards->map != NULL && i < BLX__GROUPS_MAX; i++) {
+		const struct blx__replica *replica = blx__shards_replica(shards, i);
+
+		count += blx__shard_map_has(shards->map, i) &&
+			 blx__shard_map_has_services(shards->map, i) &&
+			 (!must_have_leader || leader_of(shards, i) != 0) &&
+			 (replica == NULL ||
+				 blx__currency_is_outdated(blx__group_currency(replica->group)));
+	}
+	return count;
+}
+
 json_t *blx__shards_summary(const struct blx__shards *shards)
 {
 	const struct blx__shard_map *map = shards->map;
@@ -385,9 +403,11 @@ json_t *blx__shards_summary(const struct blx__shards *shards)
 			led += leader_of(shards, i) == blx__group_own_id(shards->system);
 		}
 	}
-	return json_pack("{s:I, s:i, s:i, s:i, s:i, s:i, s:b}", "map_version",
+	return json_pack("{s:I, s:i, s:i, s:i, s:i, s:i, s:b, s:i, s:i, s:I}", "map_version",
 		(json_int_t)(map != NULL ? map->version : 0), "prefixes",
 		map != NULL ? (int)map->count : 0, "groups", groups, "leaderless", leaderless,
 		"replicas", (int)blx__shards_count(shards), "led", led, "moving",
-		map != NULL && map->move.id != 0);
+		map != NULL && map->move.id != 0, "outdated", count_outdated(shards, false),
+		"lagging", count_outdated(shards, true), "outdated_after_ms",
+		(json_int_t)blx__currency_limit_ms(blx__group_currency(shards->system)));
 }

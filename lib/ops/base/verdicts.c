@@ -16,9 +16,7 @@ blx_staleness blx__verdicts_begin(struct verdicts *verdicts, blx_client *client)
 	*verdicts = (struct verdicts){
 		.client = client, .opts = {.size = sizeof verdicts->opts, .timeout_ms = READ_MS}};
 	(void)blx_staleness_get(client, NULL, CHECK_MS, &staleness, NULL);
-	if (staleness.host_lease_expired) {
-		(void)blx__status_read(client, READ_MS, &status, NULL);
-	}
+	(void)blx__status_read(client, READ_MS, &status, NULL);
 	blx__verdicts_note(verdicts, &staleness, status);
 	json_decref(status);
 	return staleness;

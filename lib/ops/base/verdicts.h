@@ -19,7 +19,11 @@ struct verdicts {
 	blx_read_opts opts;         /* for the records of nodes */
 	uint32_t flags;             /* enum blx_verdict_flags, for all services */
 	char lapsed[BLX_NAME_SIZE]; /* the asked member, if its host lease has expired */
-	json_t *indexes;            /* owned; into nodes, by name */
+	/* The age at which a replica is outdated, if one of a group with services is. Else 0. */
+	uint64_t group_limit_ms;
+	bool has_outdated;  /* a service was judged whose group has such a replica */
+	bool is_absent;     /* the last read has found no record */
+	json_t *indexes;    /* owned; into nodes, by name. null: the node has no record */
 	blx_record **nodes; /* owned, like each item; NULL: a node without a readable record */
 	size_t count;
 	blx_error error; /* of the first read that has failed */
@@ -59,13 +63,17 @@ static inline bool blx__verdicts_object_is_well(const json_t *object)
 	       strcmp(name, blx__verdicts_name(BLX_VERDICT_IDLE)) == 0;
 }
 
-/* Notes how current the replica is. status is that of the asked member. It is needed only if the
- * host lease has expired, and may be NULL. */
+/* Notes how current the replicas are. status is that of the asked member, and may be NULL. */
 static inline void blx__verdicts_note(
 	struct verdicts *verdicts, const blx_staleness *staleness, const json_t *status)
 {
 	const char *name = json_string_value(json_object_get(status, "name"));
+	const json_t *shards = json_object_get(status, "shards");
 
+	verdicts->group_limit_ms =
+		json_integer_value(json_object_get(shards, "outdated")) > 0
+			? (uint64_t)json_integer_value(json_object_get(shards, "outdated_after_ms"))
+			: 0;
 	verdicts->flags = staleness->is_stale ? BLX_VERDICT_OUTDATED : 0;
 	(void)snprintf(verdicts->lapsed, sizeof verdicts->lapsed, "%s",
 		staleness->host_lease_expired && name != NULL ? name : "");
@@ -89,6 +97,7 @@ static inline blx_record *blx__verdicts_read(
 			kind, blx_value_data(value), blx_value_len(value), &record, &why);
 	}
 	blx_value_free(value);
+	verdicts->is_absent = rv == BLX_ENOENT || rv == BLX_ENOVALUE;
 	if (rv != 0 && rv != BLX_ENOENT && rv != BLX_ENOVALUE && rv != BLX_EINVAL &&
 		verdicts->error.code == 0) {
 		verdicts->error = why;
@@ -104,7 +113,7 @@ static inline const blx_record *blx__verdicts_node(struct verdicts *verdicts, co
 
 	if (index != NULL) {
 		/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): an index has its node */
-		return verdicts->nodes[json_integer_value(index)];
+		return json_is_null(index) ? NULL : verdicts->nodes[json_integer_value(index)];
 	}
 	if (name[0] == '\0') {
 		return NULL;
@@ -122,7 +131,33 @@ static inline const blx_record *blx__verdicts_node(struct verdicts *verdicts, co
 		return NULL;
 	}
 	nodes[verdicts->count] = blx__verdicts_read(verdicts, BLX_RECORD_HOST, "/:nodes", name);
+	if (verdicts->is_absent) {
+		(void)json_object_set_new_nocheck(verdicts->indexes, name, json_null());
+	}
 	return nodes[verdicts->count++];
+}
+
+/* Returns BLX_VERDICT_OUTDATED if the replica of this service's group is outdated, and else 0. A
+ * list has only the age of its oldest group, which must not put the other groups in doubt. */
+static inline uint32_t blx__verdicts_check_group(struct verdicts *verdicts, const char *name)
+{
+	blx_read_info info = BLX_READ_INFO_INIT;
+	char path[BLX_NAME_SIZE + 32];
+	blx_value *value = NULL;
+	int rv;
+
+	if (verdicts->group_limit_ms == 0) {
+		return 0;
+	}
+	(void)snprintf(path, sizeof path, "/:services/%s", name);
+	rv = blx_get(verdicts->client, path, &verdicts->opts, &value, &info, NULL);
+	blx_value_free(value);
+	if ((rv == 0 || rv == BLX_ENOENT || rv == BLX_EPERM) &&
+		info.age_ms <= verdicts->group_limit_ms) {
+		return 0;
+	}
+	verdicts->has_outdated = true;
+	return BLX_VERDICT_OUTDATED;
 }
 
 /* Returns the enum blx_verdict of this very record. flags are added to those of all services.
@@ -137,7 +172,9 @@ static inline int blx__verdicts_of_record(struct verdicts *verdicts, const blx_r
 
 	host = host[0] != '\0' || is_vm ? host : blx_record_text(record, "seen_node");
 	node = blx__verdicts_node(verdicts, host);
-	flags |= verdicts->flags;
+	/* A replica that lacks the node of a service is behind that service's record. */
+	flags |= json_is_null(json_object_get(verdicts->indexes, host)) ? BLX_VERDICT_OUTDATED
+									: verdicts->flags;
 	if (host[0] != '\0' && strcmp(host, verdicts->lapsed) == 0) {
 		flags |= BLX_VERDICT_LEASE_EXPIRED;
 	}
@@ -160,8 +197,8 @@ static inline void blx__verdicts_ask(struct verdicts *verdicts, const char *name
 	bool is_derived = blx_record_integer(service, "vm") == 1 &&
 			  blx_record_integer(service, "wanted") == BLX_SERVICE_RUNNING;
 
-	ret_verdict->verdict = blx__verdicts_of_record(
-		verdicts, is_derived ? service : record, 0, ret_verdict->cause);
+	ret_verdict->verdict = blx__verdicts_of_record(verdicts, is_derived ? service : record,
+		blx__verdicts_check_group(verdicts, name), ret_verdict->cause);
 	blx_record_free(service);
 }
 

@@ -161,7 +161,12 @@ static int staleness_refresh(struct search *search)
 		resolver->staleness.size = sizeof resolver->staleness;
 		(void)blx_staleness_get(resolver->client, NULL,
 			half_ms < CHECK_MS ? half_ms : CHECK_MS, &resolver->staleness, NULL);
-		resolver->staleness_until_ms = blx__timeout_clock_ms() + STATUS_KEPT_MS;
+		/* The status says whether the groups of sharded services need a check. */
+		blx__resolver_finish(resolver);
+		(void)blx__status_read(resolver->client, half_ms < CHECK_MS ? half_ms : CHECK_MS,
+			&resolver->status, NULL);
+		resolver->status_ms = blx__timeout_clock_ms();
+		resolver->staleness_until_ms = resolver->status_ms + STATUS_KEPT_MS;
 	}
 	if (resolver->staleness.host_lease_expired) {
 		rv = status_refresh(search);
@@ -170,11 +175,22 @@ static int staleness_refresh(struct search *search)
 	return rv;
 }
 
+/* Returns whether the search has found only what is outdated in a group that goes on without this
+ * member. Without a leader, a group's services stay where they are. */
+static bool lags_in_group(const struct search *search)
+{
+	const json_t *shards = json_object_get(search->resolver->status, "shards");
+
+	return search->verdicts.has_outdated && json_array_size(search->rows) == 0 &&
+	       json_integer_value(json_object_get(shards, "lagging")) > 0;
+}
+
 /* Applies the policy to the code and the rows of a search. */
 static int outdated_refuse(const struct search *search, int code)
 {
 	const struct resolver *resolver = search->resolver;
 	bool is_stale = resolver->staleness.is_stale;
+	bool lags = is_stale ? resolver->staleness.has_leader : lags_in_group(search);
 	bool is_empty = json_array_size(search->rows) + json_array_size(search->doubtful) == 0;
 	const char *why = NULL;
 
@@ -183,17 +199,14 @@ static int outdated_refuse(const struct search *search, int code)
 	}
 	if (resolver->policy >= REFUSE_IF_UNSYNCED && search->is_unsynced) {
 		why = "it has not caught up with a leader since it started";
-	} else if (resolver->policy >= REFUSE_IF_LAGGING && is_stale &&
-		   resolver->staleness.has_leader) {
+	} else if (resolver->policy >= REFUSE_IF_LAGGING && lags) {
 		why = "it lags behind the leader";
 	} else if (resolver->policy >= REFUSE_IF_UNSURE && is_stale && code == 0 && is_empty) {
 		why = "it hears no leader";
 	}
 	return why == NULL
 		       ? code
-		       : blx__error_set(search->error,
-				 is_stale && resolver->staleness.has_leader ? BLX_EBUSY
-									    : BLX_ENOQUORUM,
+		       : blx__error_set(search->error, lags ? BLX_EBUSY : BLX_ENOQUORUM,
 				 "find endpoints: the member's replica is outdated, because %s; "
 				 "ask another member",
 				 why);
@@ -306,7 +319,7 @@ static int ports_check(const struct search *search, const char *name)
 		name, search->port_name, known[0] != '\0' ? known : "no ports");
 }
 
-static int verdict_of(struct search *search, const blx_record *record)
+static int verdict_of(struct search *search, const char *name, const blx_record *record)
 {
 	const struct resolver *resolver = search->resolver;
 	const blx_record *node;
@@ -321,6 +334,7 @@ static int verdict_of(struct search *search, const blx_record *record)
 				? BLX_VERDICT_LEASE_EXPIRED
 				: 0;
 	}
+	flags |= blx__verdicts_check_group(&search->verdicts, name);
 	return blx__verdicts_of_record(&search->verdicts, record, flags, NULL);
 }
 
@@ -330,7 +344,7 @@ static int instance_add(
 	const char *port_name;
 	json_t *ports;
 	json_t *port;
-	int verdict = verdict_of(search, record);
+	int verdict = verdict_of(search, instance, record);
 	int rv = ports_note(search, record);
 
 	if (rv == 0 && search->verdicts.error.code != 0) {
@@ -532,7 +546,8 @@ int blx__resolve(struct resolver *resolver, const char *name, const char *port_n
 	rv = outdated_refuse(&search, rv);
 	rv = rv != 0 ? rv : endpoints_create(rows_choose(&search), ret_endpoints, error);
 	if (rv == 0) {
-		(*ret_endpoints)->is_outdated = resolver->staleness.is_stale;
+		(*ret_endpoints)->is_outdated =
+			resolver->staleness.is_stale || search.verdicts.has_outdated;
 	}
 	blx__verdicts_finish(&search.verdicts);
 	json_decref(search.ports);

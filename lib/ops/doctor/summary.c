@@ -174,14 +174,15 @@ static void derive_verdicts(struct reader *reader, const char *name, const blx_r
 	blx_error error = BLX_ERROR_INIT;
 	bool is_invalid = blx_record_count(record, "constraints") > 0 &&
 			  blx_definition_check(record, name, &error) == BLX_EINVAL;
-	int verdict = blx__verdicts_of_record(reader->verdicts, record, 0, NULL);
+	uint32_t flags = blx__verdicts_check_group(reader->verdicts, name);
+	int verdict = blx__verdicts_of_record(reader->verdicts, record, flags, NULL);
 	char cause[BLX_CAUSE_SIZE];
 	int is = 0;
 
 	/* Only a whole record says why a service is Idle. Summaries spare that cost. */
 	cause[0] = '\0';
 	if (!blx__verdicts_is_well(verdict) || reader->known == NULL) {
-		(void)blx__verdicts_of_record(reader->verdicts, record, 0, cause);
+		(void)blx__verdicts_of_record(reader->verdicts, record, flags, cause);
 	}
 	set_string(reader, "verdict", blx__verdicts_name(verdict));
 	set_string(reader, "cause", cause);

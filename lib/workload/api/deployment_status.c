@@ -106,7 +106,7 @@ static int add_copy(struct status *status, const blx_list_entry *entry)
 	bool is_active = copy->wanted == BLX_SERVICE_RUNNING && !copy->withdrawn;
 	bool is_ending = !is_active && (copy->node[0] != '\0' || copy->owner[0] != '\0');
 	char cause[BLX_CAUSE_SIZE];
-	int verdict = blx__verdict_read(status->verdicts, copy, cause);
+	int verdict = blx__verdict_read_named(status->verdicts, entry->name, copy, cause);
 	bool is_ready = verdict == BLX_VERDICT_READY;
 
 	if (is_active && !is_ready) {
@@ -138,7 +138,7 @@ static int add_copy(struct status *status, const blx_list_entry *entry)
 static void note_vip(struct status *status, const char *name)
 {
 	char cause[BLX_CAUSE_SIZE];
-	int verdict = blx__verdict_read(status->verdicts, &status->service, cause);
+	int verdict = blx__verdict_read_named(status->verdicts, name, &status->service, cause);
 
 	blx__vip_status_note(&status->vip, name, &status->service, verdict, cause);
 }

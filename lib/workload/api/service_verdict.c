@@ -28,9 +28,9 @@ int blx_service_is_restart_pending(const blx_record *service, int *ret_is, blx_e
 
 static int verdict_of(const blx_record *service)
 {
-	return service != NULL
-		       ? blx__verdict_of(blx__verdict_decide(service->facts, BLX__NODE_SOUND, 0))
-		       : BLX_VERDICT_DOWN;
+	return service != NULL ? blx__verdict_of(blx__verdict_decide(
+					 service->facts, blx__node_facts_of(NULL), 0))
+			       : BLX_VERDICT_DOWN;
 }
 
 int blx_service_is_ready(const blx_record *service, int *ret_is, blx_error *error)
@@ -65,7 +65,7 @@ static int explain(const blx_record *service, const blx_record *node, enum blx__
 		words.host =
 			words.host[0] != '\0' ? words.host : blx_record_text(service, "seen_node");
 	}
-	if (node != NULL && node->condition != BLX__NODE_SOUND) {
+	if (node != NULL && cause >= BLX__BECAUSE_NODE_DOUBTED && cause != BLX__BECAUSE_OUTDATED) {
 		host = blx__calloc(1, sizeof *host);
 		if (host == NULL || blx__record_unwrap(node, BLX_RECORD_HOST, host, NULL) != 0) {
 			return blx__error_set(error, BLX_ENOMEM, "judge a service: out of memory");
@@ -97,7 +97,7 @@ int blx_service_verdict(const blx_record *service, const blx_record *node, uint3
 			error, BLX_EINVAL, "judge a service: unknown flags %#x", (unsigned)flags);
 	}
 	cause = blx__verdict_decide(
-		service->facts, node != NULL ? node->condition : BLX__NODE_SOUND, flags);
+		service->facts, node != NULL ? node->node_facts : blx__node_facts_of(NULL), flags);
 	rv = ret_cause != NULL ? explain(service, node, cause, ret_cause, error) : 0;
 	if (rv == 0) {
 		*ret_verdict = blx__verdict_of(cause);

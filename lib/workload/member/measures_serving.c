@@ -29,9 +29,14 @@ enum blx__verdict_cause blx__serving_cause(
 		service->owner[0] != '\0' ? blx__scene_owner_of(scene, service)
 		: service->facts.has_host ? blx__scene_last_node_of(scene, service)
 					  : NULL;
+	struct blx__node_facts facts = {.condition = BLX__NODE_MISSING};
 
-	return blx__verdict_decide(
-		service->facts, node != NULL ? node->condition : BLX__NODE_SOUND, 0);
+	if (node != NULL) {
+		facts = (struct blx__node_facts){.condition = node->condition,
+			.member = node->facts.member,
+			.lease_epoch = node->lease_epoch};
+	}
+	return blx__verdict_decide(service->facts, facts, 0);
 }
 
 /* Returns the number of ready copies. Sets *ret_cause to that of a copy that is not. */

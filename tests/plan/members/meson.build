@@ -8,6 +8,7 @@ plan_members = executable('plan-members', files('host.c', 'story.c', '../period.
 foreach name : ['clone', 'clone-in-shutdown', 'clone-of-shutdown', 'clone-sharded', 'clone-version-5',
     'crash-reboot', 'eviction-ends', 'hidden-boot-id', 'lagging-host', 'reboot', 'reboot-of-all', 'rise-to-boots',
     'shorter-lease-lapse', 'shorter-lease-restart', 'shutdown-after-start', 'stop-of-member',
-    'suspension']
+    'suspension', 'old-heartbeats', 'outdated-group', 'ready-over-elections', 'silent-manager',
+    'suspended-reader']
   test('plan-members-' + name, plan_members, args: [files(name + '.story')], suite: 'unit')
 endforeach

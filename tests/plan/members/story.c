@@ -6,9 +6,11 @@
  * In no story may web have a process on two machines.
  */
 #include "../period.h"
+#include "client/kit/status.h"
 #include "cluster/group/version.h"
 #include "cluster/member/module.h"
 #include "host.h"
+#include "ops/base/verdicts.h"
 #include "sim/testing/cluster.h"
 #include "support/script.h"
 
@@ -18,6 +20,7 @@
 #include <string.h>
 
 #define STEP_MS   10
+#define CHECK_MS  500
 #define SETTLE_NS (10 * SIM_S)
 
 static struct {
@@ -162,6 +165,36 @@ static bool is_not_ready(char **args)
 	return at != NULL;
 }
 
+/* As the lists, discovery and the doctor judge it at that member. */
+static int verdict_at(const char *name)
+{
+	struct verdicts verdicts = {.opts = BLX_READ_OPTS_INIT};
+	blx_staleness staleness = BLX_STALENESS_INIT;
+	struct verdict verdict;
+	blx_client *client;
+	blx_record *service;
+	json_t *status;
+
+	must(blx_testcluster_client(story.cluster, member_of(name), NULL, &client, &story.error));
+	must(blx_staleness_get(client, NULL, CHECK_MS, &staleness, &story.error));
+	must(blx__status_load(client, 0, &status, &story.error));
+	verdicts.client = client;
+	blx__verdicts_note(&verdicts, &staleness, status);
+	json_decref(status);
+	must(blx_record_get(client, BLX_RECORD_SERVICE, "web", NULL, &service, &story.error));
+	blx__verdicts_ask(&verdicts, "web", service, &verdict);
+	blx__verdicts_finish(&verdicts);
+	blx_record_free(service);
+	blx_client_free(client);
+	(void)snprintf(story.cause, sizeof story.cause, "%s", verdict.cause);
+	return verdict.verdict;
+}
+
+static bool is_called(char **args)
+{
+	return strcmp(blx__verdicts_name(verdict_at(args[0])), args[1]) == 0;
+}
+
 static const struct {
 	const char *pattern;
 	bool (*is_so)(char **args);
@@ -170,6 +203,7 @@ static const struct {
 	{"web is ready on another host than *", is_ready_off},
 	{"web is ready only while it runs", is_ready_only_running},
 	{"web is not ready: ...", is_not_ready}, /* words of the cause, in their order */
+	{"* calls web *", is_called},
 	{"web has a process on *", has_process_on},
 	{"web runs nowhere", runs_nowhere},
 	{"web runs somewhere", runs_somewhere},
@@ -190,7 +224,7 @@ static void await(bool (*is_so)(char **args), char **args, struct period period)
 	}
 	if (!is) {
 		script_fail("it is not so. Processes: %u. The verdict: %s", count_processes(),
-			is_ready() ? "ready" : story.cause);
+			is_so != is_called && is_ready() ? "ready" : story.cause);
 	}
 }
 
@@ -331,6 +365,11 @@ static void suspend(char **args)
 	host_suspend(host_of(args[0]), strtoull(args[1], NULL, 10) * SIM_MS);
 }
 
+static void pause_member(char **args)
+{
+	sim_env_pause(&host_of(args[0])->member->env, strtoull(args[1], NULL, 10) * SIM_MS);
+}
+
 static void shut_down(char **args)
 {
 	struct host *host = host_of(args[0]);
@@ -378,6 +417,7 @@ static const struct script_command phrases[] = {
 	{"when an operator starts web", start_web},
 	{"when the member of * stops", stop_member},
 	{"when the member of * is killed", kill_member},
+	{"when the member of * is paused for * ms", pause_member},
 	{"when the member of * restarts", restart_member},
 	{"when the member of * is upgraded to version *", upgrade_member},
 	{"when the member of * loses its systemd", lose_systemd},

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/time.h"
 #include "store/record/table/names.h"
+#include "store/record/service/host_id.h"
 #include "store/record/service/ready.h"
 #include "store/record/service/waiver.h"
 
@@ -76,6 +77,12 @@ static bool says_not_ready(int reason)
 	return reason == BLX_REASON_CHECK_FAILED || reason == BLX_REASON_GUEST_PAUSED;
 }
 
+/* Nobody who can write to the record sees the unit. */
+static bool says_silent(int reason)
+{
+	return reason == BLX_REASON_NODE_SILENT || reason == BLX_REASON_MANAGER_SILENT;
+}
+
 static bool is_leaving(const struct blx__service *service)
 {
 	return service->owner[0] == '\0' && service->seen_node[0] != '\0' &&
@@ -139,16 +146,18 @@ struct blx__service_facts blx__service_facts_of(const struct blx__service *servi
 	struct blx__service_facts facts = {.has_detail = is_current && service->detail[0] != '\0',
 		.is_wanted = service->wanted == BLX_SERVICE_RUNNING,
 		.has_host = blx__service_host(service)[0] != '\0',
-		.needs_lease = !service->shared && !blx__waiver_is_granted(service->waiver)};
+		.needs_lease = !service->shared && !blx__waiver_is_granted(service->waiver),
+		.member = blx__service_member_of(service, blx__service_host(service)),
+		.lease_epoch = service->lease_epoch};
 
 	if (!facts.is_wanted) {
 		facts.cause = cause_of_unwanted(service);
 	} else if (!blx__service_is_ready(service)) {
 		facts.cause =
 			cause_of_unready(service, is_current ? service->reason : BLX_REASON_NONE);
-	} else if (service->reason == BLX_REASON_NODE_SILENT) {
+	} else if (says_silent(service->reason)) {
 		facts.cause = BLX__BECAUSE_AWAITS_HOST;
-		facts.needs_lease = false;
+		facts.needs_lease = facts.needs_lease && service->reason != BLX_REASON_NODE_SILENT;
 	} else {
 		facts.cause = BLX__BECAUSE_READY;
 		facts.has_detail = false;
@@ -173,9 +182,9 @@ static enum blx__verdict_cause cause_of_vm(const struct blx__vm *vm)
 		return BLX__BECAUSE_NOT_READY;
 	}
 	if (vm->state == BLX_VM_RUNNING) {
-		return vm->reason == BLX_REASON_NODE_SILENT ? BLX__BECAUSE_AWAITS_HOST
-		       : vm->restart > vm->restarted        ? BLX__BECAUSE_RESTARTING
-							    : BLX__BECAUSE_READY;
+		return says_silent(vm->reason)       ? BLX__BECAUSE_AWAITS_HOST
+		       : vm->restart > vm->restarted ? BLX__BECAUSE_RESTARTING
+						     : BLX__BECAUSE_READY;
 	}
 	return vm->reason != BLX_REASON_NONE ? BLX__BECAUSE_BLOCKED
 	       : vm->host_node[0] != '\0'    ? BLX__BECAUSE_STARTING
@@ -190,8 +199,10 @@ struct blx__service_facts blx__vm_facts_of(const struct blx__vm *vm)
 		.has_detail = cause != BLX__BECAUSE_READY && vm->detail[0] != '\0',
 		.is_wanted = vm->wanted == BLX_SERVICE_RUNNING,
 		.has_host = vm->host_node[0] != '\0',
-		.needs_lease = vm->without_quorum != BLX_WITHOUT_QUORUM_STAY &&
-			       cause != BLX__BECAUSE_AWAITS_HOST};
+		.needs_lease =
+			vm->without_quorum != BLX_WITHOUT_QUORUM_STAY &&
+			(cause != BLX__BECAUSE_AWAITS_HOST || vm->reason != BLX_REASON_NODE_SILENT),
+		.lease_epoch = INT64_MAX};
 }
 
 /* ---- the record of a node --------------------------------------------------------- */
@@ -211,7 +222,7 @@ static bool has_lost_lease(const struct blx__host *node)
 enum blx__node_condition blx__node_condition_of(const struct blx__host *node)
 {
 	if (node == NULL) {
-		return BLX__NODE_SOUND;
+		return BLX__NODE_IGNORED;
 	}
 	if (has_lost_lease(node)) {
 		return BLX__NODE_LEASE_EXPIRED;
@@ -225,32 +236,65 @@ enum blx__node_condition blx__node_condition_of(const struct blx__host *node)
 	return node->lagging_group != 0 ? BLX__NODE_LAGS : BLX__NODE_SOUND;
 }
 
+struct blx__node_facts blx__node_facts_of(const struct blx__host *node)
+{
+	return (struct blx__node_facts){.condition = blx__node_condition_of(node),
+		.member = node != NULL ? node->member : 0,
+		.lease_epoch = node != NULL ? node->lease_epoch : 0};
+}
+
 /* ---- the verdict ------------------------------------------------------------------ */
 
+/* The node's record was found by its name, so only the members can differ. */
+static bool is_replaced(struct blx__service_facts service, struct blx__node_facts node)
+{
+	return node.condition >= BLX__NODE_SOUND &&
+	       !blx__host_is((struct blx__host_id){"", node.member}, "", service.member);
+}
+
+/* The last report says that the service is ready. Returns what speaks against that. */
+static enum blx__verdict_cause cause_of_reported(
+	struct blx__service_facts service, struct blx__node_facts node, bool has_expired)
+{
+	bool is_fenced = service.lease_epoch < node.lease_epoch;
+
+	if (service.needs_lease && (has_expired || is_fenced)) {
+		return BLX__BECAUSE_LEASE_EXPIRED;
+	}
+	return node.condition == BLX__NODE_SOUND || node.condition == BLX__NODE_IGNORED
+		       ? service.cause
+		       : BLX__BECAUSE_NODE_DOUBTED;
+}
+
+/* What an unhealthy node reported last is not the current cause. A lag is no such fault, because
+ * the service may be in another group. */
+static enum blx__verdict_cause cause_of_unreported(
+	struct blx__service_facts service, struct blx__node_facts node, bool has_expired)
+{
+	bool is_unfit = node.condition > BLX__NODE_LAGS;
+
+	if (service.needs_lease && has_expired) {
+		return is_unfit ? BLX__BECAUSE_NODE_UNFIT : BLX__BECAUSE_LEASE_EXPIRED;
+	}
+	return is_unfit && service.cause != BLX__BECAUSE_WITHDRAWN ? BLX__BECAUSE_NODE_UNFIT
+								   : service.cause;
+}
+
 enum blx__verdict_cause blx__verdict_decide(
-	struct blx__service_facts service, enum blx__node_condition node, uint32_t flags)
+	struct blx__service_facts service, struct blx__node_facts node, uint32_t flags)
 {
 	enum blx__verdict_cause cause = service.cause;
 	bool was_ready = cause == BLX__BECAUSE_READY || cause == BLX__BECAUSE_AWAITS_HOST;
-	bool has_expired =
-		node == BLX__NODE_LEASE_EXPIRED || (flags & BLX_VERDICT_LEASE_EXPIRED) != 0;
+	bool has_expired = node.condition == BLX__NODE_LEASE_EXPIRED ||
+			   (flags & BLX_VERDICT_LEASE_EXPIRED) != 0;
 
 	PRE(cause < BLX__BECAUSE_NODE_DOUBTED);
 
-	if (!service.is_wanted) {
-		return cause;
-	}
-	/* The service may be in another group than the lag, and its start is then not at fault. */
-	if (node == BLX__NODE_LAGS && !was_ready) {
-		node = BLX__NODE_SOUND;
-	}
-	if (service.has_host && service.needs_lease && has_expired) {
-		return was_ready || node == BLX__NODE_SOUND ? BLX__BECAUSE_LEASE_EXPIRED
-							    : BLX__BECAUSE_NODE_UNFIT;
-	}
-	/* What such a node reported last is not the current cause. */
-	if (service.has_host && node != BLX__NODE_SOUND && cause != BLX__BECAUSE_WITHDRAWN) {
-		return was_ready ? BLX__BECAUSE_NODE_DOUBTED : BLX__BECAUSE_NODE_UNFIT;
+	if (service.is_wanted && service.has_host) {
+		/* The address of the node is that of another host now, so discovery omits it. */
+		cause = is_replaced(service, node) ? BLX__BECAUSE_NODE_UNFIT
+			: was_ready                ? cause_of_reported(service, node, has_expired)
+				    : cause_of_unreported(service, node, has_expired);
 	}
 	return cause == BLX__BECAUSE_READY && (flags & BLX_VERDICT_OUTDATED) != 0
 		       ? BLX__BECAUSE_OUTDATED
@@ -312,6 +356,24 @@ static void append_trouble(
 	append(to, why[0] != '\0' ? ": " : "", why, strlen(why));
 }
 
+static void append_node(char to[BLX_CAUSE_SIZE], enum blx__verdict_cause cause,
+	struct blx__service_facts service, const struct blx__host *node)
+{
+	static const char missing[] = "has no record in this replica";
+	static const char replaced[] = "now belongs to another member";
+	struct blx__node_facts facts = blx__node_facts_of(node);
+
+	if (node == NULL && cause == BLX__BECAUSE_NODE_DOUBTED) {
+		append(to, " ", missing, strlen(missing));
+	} else if (cause == BLX__BECAUSE_NODE_UNFIT &&
+		   (node == NULL || is_replaced(service, facts))) {
+		append(to, " ", replaced, strlen(replaced));
+	} else if (facts.condition > BLX__NODE_SOUND) {
+		append_trouble(
+			to, cause == BLX__BECAUSE_LEASE_EXPIRED ? "; that node " : " ", node);
+	}
+}
+
 void blx__verdict_explain(enum blx__verdict_cause cause, struct blx__service_facts service,
 	const struct blx__verdict_words *words, char ret_cause[BLX_CAUSE_SIZE])
 {
@@ -333,9 +395,8 @@ void blx__verdict_explain(enum blx__verdict_cause cause, struct blx__service_fac
 			append(ret_cause, "", phrase + before + 1, strlen(phrase + before + 1));
 		}
 	}
-	if (is_by_node && blx__node_condition_of(words->node) != BLX__NODE_SOUND) {
-		append_trouble(ret_cause,
-			cause == BLX__BECAUSE_LEASE_EXPIRED ? "; that node " : " ", words->node);
+	if (is_by_node) {
+		append_node(ret_cause, cause, service, words->node);
 	}
 	if (has_detail) {
 		append(ret_cause, "; ", words->detail, strlen(words->detail));
@@ -348,8 +409,7 @@ int blx__service_verdict(const struct blx__service *service, const struct blx__h
 	uint32_t flags, char ret_cause[BLX_CAUSE_SIZE])
 {
 	struct blx__service_facts facts = blx__service_facts_of(service);
-	enum blx__verdict_cause cause =
-		blx__verdict_decide(facts, blx__node_condition_of(node), flags);
+	enum blx__verdict_cause cause = blx__verdict_decide(facts, blx__node_facts_of(node), flags);
 	struct blx__verdict_words words = {blx__service_host(service), service->detail, node};
 
 	if (ret_cause != NULL) {

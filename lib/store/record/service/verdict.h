@@ -3,8 +3,14 @@
  * Is a service serving, and if not, why? Everything that shows or awaits the state of a service
  * takes the answer from here. docs/operate/services.md has the rules. Pure.
  *
- * A service's record holds only what its host reported last. So the verdict also needs the record
- * of that node, and whether the replica is current.
+ * A service's record holds only what its host reported last. That report makes a service ready
+ * only with evidence that it still holds:
+ *
+ *	the host sees the unit       the record does not say that its service manager is silent
+ *	the host is the owner        the node's record exists, and has the owner's member
+ *	the run is the present one   the node was not fenced since it got the service
+ *	the host would report        the node is Healthy, so it is heard and renews its lease
+ *	the records are recent       no replica that they are from is outdated (request/currency.h)
  */
 #ifndef BLX_RECORD_VERDICT_H
 #define BLX_RECORD_VERDICT_H
@@ -45,29 +51,42 @@ struct blx__service_facts {
 	uint8_t cause;   /* enum blx__verdict_cause, by its own record */
 	bool has_detail; /* the record's detail is about that cause, and not about an earlier one */
 	bool is_wanted;
-	bool has_host;    /* a node has it, or has yet to report its stop */
-	bool needs_lease; /* its host stops it when the host lease expires */
+	bool has_host;       /* a node has it, or has yet to report its stop */
+	bool needs_lease;    /* its host stops it when the host lease expires */
+	int64_t member;      /* of that node (host_id.h); 0: the name decides */
+	int64_t lease_epoch; /* of that node when it got the service; INT64_MAX: not known */
 };
 
-/* What the verdict needs of a node. */
+/* From BLX__NODE_SOUND on, each is worse than the one before it. */
 enum blx__node_condition {
-	BLX__NODE_SOUND, /* or not known */
-	BLX__NODE_LAGS,  /* in a group of sharded services, so it may not report their end */
+	BLX__NODE_MISSING, /* it has no record */
+	BLX__NODE_IGNORED, /* the caller asks about the service's record alone */
+	BLX__NODE_SOUND,
+	BLX__NODE_LAGS, /* in a group of sharded services, so it may not report their end */
 	BLX__NODE_SHUTS_DOWN,
 	BLX__NODE_UNHEALTHY, /* its host lease may still hold */
 	BLX__NODE_LEASE_EXPIRED
 };
 
+/* What the verdict needs of a node. Zeroed: no service is ready there. */
+struct blx__node_facts {
+	enum blx__node_condition condition;
+	int64_t member;
+	int64_t lease_epoch;
+};
+
 struct blx__service_facts blx__service_facts_of(const struct blx__service *service);
 struct blx__service_facts blx__vm_facts_of(const struct blx__vm *vm);
+/* node NULL: it is ignored. */
 enum blx__node_condition blx__node_condition_of(const struct blx__host *node);
+struct blx__node_facts blx__node_facts_of(const struct blx__host *node);
 
 /* Returns the name of the node whose record the verdict needs. Empty: none. */
 const char *blx__service_host(const struct blx__service *service);
 
 /* The decision. flags: enum blx_verdict_flags. */
 enum blx__verdict_cause blx__verdict_decide(
-	struct blx__service_facts service, enum blx__node_condition node, uint32_t flags);
+	struct blx__service_facts service, struct blx__node_facts node, uint32_t flags);
 
 /* Returns the enum blx_verdict of a cause, and its name, such as "Ready". */
 int blx__verdict_of(enum blx__verdict_cause cause);
@@ -85,7 +104,7 @@ void blx__verdict_explain(enum blx__verdict_cause cause, struct blx__service_fac
 	const struct blx__verdict_words *words, char ret_cause[BLX_CAUSE_SIZE]);
 
 /* All steps at once. Returns the enum blx_verdict. node is the record of blx__service_host();
- * NULL: not known. ret_cause may be NULL. */
+ * NULL: it is ignored. ret_cause may be NULL. */
 int blx__service_verdict(const struct blx__service *service, const struct blx__host *node,
 	uint32_t flags, char ret_cause[BLX_CAUSE_SIZE]);
 

@@ -42,7 +42,7 @@ static int pack(
 	*record = (blx_record){.kind = kind,
 		.revision = revision,
 		.packed = packed,
-		.condition = blx__node_condition_of(kind == BLX_RECORD_HOST ? from : NULL),
+		.node_facts = blx__node_facts_of(kind == BLX_RECORD_HOST ? from : NULL),
 		.is_restart_pending = is_service && blx__service_is_restart_pending(from)};
 	if (is_service || kind == BLX_RECORD_VM) {
 		record->facts = is_service ? blx__service_facts_of(from) : blx__vm_facts_of(from);

@@ -16,9 +16,9 @@ struct blx_record {
 	uint64_t revision;          /* last read or written; 0: none */
 	struct blx__packed *packed; /* owned */
 	/* Lists ask for these, and filling a struct again would be slow. */
-	struct blx__service_facts facts;    /* of a service or a VM */
-	enum blx__node_condition condition; /* of a node */
-	bool is_restart_pending;            /* of a service */
+	struct blx__service_facts facts;   /* of a service or a VM */
+	struct blx__node_facts node_facts; /* of a node */
+	bool is_restart_pending;           /* of a service */
 };
 
 /* Creates a record from a struct. */

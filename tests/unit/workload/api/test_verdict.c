@@ -13,6 +13,7 @@
 #define OWNED  WANTED ",'owner':'n1','node':'n1','seen_node':'n1'"
 #define RUNS   OWNED ",'state':'Running','seen':'Running'"
 #define FAILED OWNED ",'state':'Failed','seen':'Failed','reason':'UnitFailed','detail':'crashed'"
+#define BY_7   "'node_members':[{'node':'n1','member':7}]"
 #define SICK   "'readiness':'NotReady','reason':'CheckFailed','detail':'got 503'"
 
 /* It was last heard 30 s before it became Failed. */
@@ -32,7 +33,13 @@ static const struct {
 	const char *cause;
 } cases[] = {{"{" RUNS "}", "{}", 0, BLX_VERDICT_READY, ""},
 	{"{" RUNS "}", "{'draining':true,'status':'Draining'}", 0, BLX_VERDICT_READY, ""},
-	{"{" RUNS ",'reason':'ManagerSilent','detail':'x'}", "{}", 0, BLX_VERDICT_READY, ""},
+	{"{" RUNS ",'reason':'ManagerSilent','detail':'x'}", "{}", 0, BLX_VERDICT_UNCONFIRMED, "x"},
+	{"{" RUNS "," BY_7 "}", "{'member':7}", 0, BLX_VERDICT_READY, ""},
+	{"{" RUNS "," BY_7 "}", "{'member':8}", 0, BLX_VERDICT_DOWN,
+		"its node n1 now belongs to another member"},
+	{"{" RUNS ",'lease_epoch':2}", "{'lease_epoch':2}", 0, BLX_VERDICT_READY, ""},
+	{"{" RUNS ",'lease_epoch':1}", "{'lease_epoch':2}", 0, BLX_VERDICT_DOWN, NO_LEASE},
+	{"{" RUNS ",'shared':true}", "{'lease_epoch':2}", 0, BLX_VERDICT_READY, ""},
 	{"{}", "{}", 0, BLX_VERDICT_IDLE, "the cluster does not run it"},
 	{"{'wanted':'Stopped','state':'Stopped'," SICK "}", "{}", 0, BLX_VERDICT_IDLE,
 		"it is stopped"},
@@ -131,6 +138,23 @@ Test(verdict, the_function_and_the_public_call_name_the_current_cause)
 		blx_record_free(records[0]);
 		blx_record_free(records[1]);
 	}
+}
+
+Test(verdict, a_report_is_not_ready_without_the_record_of_its_node)
+{
+	static struct blx__service service;
+	struct blx__service_facts facts;
+	enum blx__verdict_cause cause;
+	char text[BLX_CAUSE_SIZE];
+	blx_record *record;
+
+	decode(BLX_RECORD_SERVICE, "{" RUNS "}", &service, &record);
+	blx_record_free(record);
+	facts = blx__service_facts_of(&service);
+	cause = blx__verdict_decide(facts, (struct blx__node_facts){0}, 0);
+	blx__verdict_explain(cause, facts, &(struct blx__verdict_words){"n1", ""}, text);
+	cr_assert_eq(blx__verdict_of(cause), BLX_VERDICT_UNCONFIRMED);
+	cr_assert_str_eq(text, "its node n1 has no record in this replica");
 }
 
 Test(verdict, the_public_call_refuses_other_records_and_unknown_flags)
