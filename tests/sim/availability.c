@@ -2,6 +2,7 @@
 #include "availability.h"
 
 #include "availability_vm.h"
+#include "cluster/group/contact.h"
 #include "cluster/member/impl.h"
 #include "datasets.h"
 #include "groups.h"
@@ -251,7 +252,22 @@ static void claim_judge_as_replica(struct sim_availability *judge, const struct 
 	}
 }
 
-/* A member that lags in a group shows its last known records (docs/operate/shards.md). */
+/* As ops/base/verdicts.h finds it out. A client would not get what the catalog has kept of a slot
+ * without a replica here, because its read goes to another member. */
+static bool has_outdated_group(const struct sim_member *member, const char *name)
+{
+	struct blx__shards *shards = &member->node->shards;
+	unsigned group = blx__catalog_slot(&shards->catalog, name).group;
+	const struct blx__replica *replica =
+		group != BLX__CATALOG_NOWHERE ? blx__shards_replica(shards, group) : NULL;
+
+	return group != BLX__SYSTEM_GROUP &&
+	       (replica == NULL ||
+		       blx__group_age_ms(replica->group) >
+			       blx__currency_limit_ms(blx__group_currency(shards->system)));
+}
+
+/* A member that lags in a group shows its last known records, until that replica is outdated. */
 static void note_staleness(struct sim_availability *judge, const struct sim_member *member,
 	const struct blx__item *item)
 {
@@ -291,7 +307,9 @@ static void claim_judge(struct sim_availability *judge, const struct sim_member 
 		judge->times.lease_ns =
 			sim_later_ns(times.lease_ns, (uint64_t)claim.node->lease * SIM_MS);
 	}
-	claim.verdict = blx__service_verdict(service, claim.node, 0, cause);
+	claim.has_outdated_group = (as & AS_REPLICA) != 0 && has_outdated_group(member, name);
+	claim.verdict = blx__service_verdict(
+		service, claim.node, claim.has_outdated_group ? BLX_VERDICT_OUTDATED : 0, cause);
 	if ((as & AS_NEWEST) != 0) {
 		claim_judge_as_newest(judge, &claim);
 	} else if (judge->records != NULL) {
@@ -356,8 +374,7 @@ static void members_judge(struct sim_availability *judge, const struct sim_membe
 	sim_truth_judge_lists(judge);
 	sim_recovery_judge_copies(judge);
 	/* The leader's replicas lack these services. */
-	sim_tally_book_rest(
-		&judge->tally, is_sharded ? SIM_EXCUSE_STALE_SHARD : SIM_EXCUSE_REPLICA_LAGS);
+	sim_tally_book_rest(&judge->tally, SIM_EXCUSE_REPLICA_LAGS);
 	other_judge(judge);
 	judge->records = NULL;
 	blx__image_unref(image);

@@ -192,6 +192,7 @@ struct sim_claim {
 	const struct blx__host *node; /* of its owner; NULL: none */
 	unsigned unit;
 	struct sim_member *host; /* its owner; NULL: none */
+	bool has_outdated_group; /* the member's replica of the service's group is */
 	int verdict;             /* enum blx_verdict */
 	const char *cause;
 };

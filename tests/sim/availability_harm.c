@@ -439,7 +439,11 @@ static struct sim_restart report_restart(
 		SIM_EXCUSE_FAILED_CHECK);
 	sim_restart_merge(&since, judge->leaving[host]);
 	sim_restart_merge(&since, judge->unrenewed[host]);
-	sim_restart_at(&since, judge->stale_ns[claim->member->number], SIM_EXCUSE_STALE_SHARD);
+	sim_restart_at(&since, judge->stale_ns[claim->member->number], SIM_EXCUSE_REPLICA_LAGS);
+	if (claim->has_outdated_group) {
+		sim_restart_merge(&since,
+			sim_shard_examine(&judge->conditions, claim->name, claim->member).steps);
+	}
 	sim_restart_merge(&since, judge->instances[host][claim->unit].unreported);
 	if (claim->node != NULL && claim->node->lagging_group != 0) {
 		sim_restart_at(&since, judge->lagged_ns[host], SIM_EXCUSE_HOST_LAGS_IN_GROUP);

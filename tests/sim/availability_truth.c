@@ -3,6 +3,7 @@
 #include "availability.h"
 
 #include "availability_vm.h"
+#include "cluster/group/contact.h"
 #include "cluster/member/impl.h"
 #include "core/base/format.h"
 #include "meddler.h"
@@ -11,10 +12,7 @@
 #include "store/record/service/health_check.h"
 #include "store/record/service/unit_report.h"
 
-/* As in client/kit/status.c: a member with an older replica says that it is outdated. */
-#define CURRENT_ELECTIONS 4
-
-#define LIST_NS           (5 * SIM_S)
+#define LIST_NS (5 * SIM_S)
 
 typedef unsigned long long ull;
 
@@ -37,11 +35,10 @@ static uint64_t report_ns(
 	}
 }
 
-/* Without a check, a service is ready while its process runs, also during a slow stop. */
+/* Without a check, a service is ready while its unit is active. */
 static bool is_invisible(const struct sim_claim *claim, enum sim_cause cause)
 {
-	return (cause == SIM_CAUSE_HANG || cause == SIM_CAUSE_EXIT) &&
-	       !blx__check_has_probe(&claim->service->check) &&
+	return cause == SIM_CAUSE_HANG && !blx__check_has_probe(&claim->service->check) &&
 	       claim->host->manager.list[claim->unit].has_process;
 }
 
@@ -59,46 +56,26 @@ static bool has_untold_lapse(const struct sim_claim *claim)
 
 static uint64_t current_ms_of(const struct sim_member *member)
 {
-	return CURRENT_ELECTIONS * blx__group_timeout_ns(member->node->group) / SIM_MS;
+	return 4 * blx__group_timeout_ns(member->node->group) / SIM_MS;
 }
 
 /* Such a member says so, and reports nothing as ready. */
-static bool is_outdated(const struct sim_member *member)
+static bool is_outdated(const struct sim_claim *claim)
 {
-	return blx__group_age_ms(member->node->group) > current_ms_of(member) ||
-	       !blx__group_info(member->node->group)->caught_up;
-}
-
-/* A member takes each heartbeat for a confirmation: also one that a pause or a link has held up,
- * and one of a leader that has yet to notice the loss of its majority. */
-static uint64_t last_heartbeat_ns(
-	const struct sim_availability *judge, const struct sim_member *member)
-{
-	const struct sim_conditions *conditions = &judge->conditions;
-	uint64_t ns =
-		conditions->groups[0].possible_ns + blx__group_timeout_ns(member->node->group);
-
-	for (unsigned i = 0; i < judge->cluster->count; i++) {
-		ns = sim_later_ns(ns, conditions->hosts[i].woke_ns);
-		ns = sim_later_ns(ns, conditions->links[member->number][i].mended_ns);
-	}
-	return ns;
+	return claim->has_outdated_group ||
+	       blx__currency_is_outdated(blx__group_currency(claim->member->node->group));
 }
 
 /* The row "the quorum is lost". A majority with erratic members has no documented time. */
-static enum sim_excuse judge_without_quorum(
-	struct sim_availability *judge, const struct sim_claim *claim)
+static enum sim_excuse judge_without_quorum(struct sim_availability *judge,
+	const struct sim_claim *claim, const struct sim_quorum *quorum)
 {
-	struct sim_restart since = {
-		.at_ns = judge->conditions.groups[0].possible_ns, .excuse = SIM_EXCUSE_NO_QUORUM};
-	uint64_t bound_ns = current_ms_of(claim->member) * SIM_MS + SIM_S;
+	struct sim_restart since = {.at_ns = quorum->possible_ns, .excuse = SIM_EXCUSE_NO_QUORUM};
+	uint64_t bound_ns = current_ms_of(claim->member) * SIM_MS +
+			    blx__group_timeout_ns(claim->member->node->group) + SIM_S;
 
-	if (is_outdated(claim->member)) {
+	if (is_outdated(claim)) {
 		return SIM_JUDGED;
-	}
-	if (sim_tally_excuse_of(&judge->tally, since) == SIM_JUDGED) {
-		sim_restart_at(
-			&since, last_heartbeat_ns(judge, claim->member), SIM_EXCUSE_OLD_HEARTBEAT);
 	}
 	judge->counters[SIM_COUNT_CLAIMS] += claim->verdict == BLX_VERDICT_READY;
 	if (claim->verdict == BLX_VERDICT_READY && sim_is_late(judge, since.at_ns, bound_ns)) {
@@ -119,7 +96,7 @@ static enum sim_excuse judge_ready(
 	uint64_t bound_ns = report_ns(&judge->times, claim->service, cause);
 	enum sim_excuse excuse;
 
-	if (is_outdated(member)) {
+	if (is_outdated(claim)) {
 		return SIM_JUDGED;
 	}
 	judge->counters[SIM_COUNT_CLAIMS]++;
@@ -127,7 +104,7 @@ static enum sim_excuse judge_ready(
 	excuse = sim_tally_excuse_of(&judge->tally, since);
 	if (is_invisible(claim, cause) && instance->answering_ns == 0) {
 		instance->answered_ns = judge->cluster->world->now_ns;
-		return cause == SIM_CAUSE_HANG ? SIM_EXCUSE_NO_CHECK : SIM_EXCUSE_UNTOLD_STOP;
+		return SIM_EXCUSE_NO_CHECK;
 	}
 	if (instance->answered_ns == judge->cluster->world->now_ns) {
 		return excuse;
@@ -140,13 +117,12 @@ static enum sim_excuse judge_ready(
 		bound_ns += judge->times.lease_ns + SIM_S;
 		excuse = sim_first_excuse(excuse, SIM_EXCUSE_OLD_VERSION);
 	}
-	if (sim_vm_reboot_ns(claim->host, claim->unit) != 0) {
-		bound_ns += sim_vm_reboot_ns(claim->host, claim->unit);
-		excuse = sim_first_excuse(excuse, SIM_EXCUSE_UNTOLD_CRASH);
-	}
-	if (!judge->conditions.hosts[member->number].has_sound_member) {
+	if (!judge->conditions.hosts[member->number].has_sound_member ||
+		judge->stale_ns[member->number] > instance->answered_ns) {
 		bound_ns += current_ms_of(member) * SIM_MS;
 	}
+	since.at_ns =
+		sim_later_ns(since.at_ns, judge->conditions.hosts[claim->host->number].blind_ns);
 	if (sim_is_late(judge, sim_later_ns(since.at_ns, instance->answered_ns), bound_ns)) {
 		sim_fail(judge->cluster->world,
 			"truth: %s reports %s as ready on %s, but clients have got no answer for "
@@ -157,24 +133,12 @@ static enum sim_excuse judge_ready(
 	return excuse;
 }
 
-/* The start waits for the end of the last run, which PID 1 lets take longer than its timeouts. */
-static bool awaits_slow_stop(const struct sim_claim *claim)
-{
-	const struct sim_manager *manager = &claim->host->manager;
-
-	return manager->list[claim->unit].active == BLX_UNIT_DEACTIVATING &&
-	       manager->jobs.stopping_until_ns > claim->host->env.world->now_ns;
-}
-
 static enum sim_excuse excuse_cause(const struct sim_claim *claim)
 {
 	if (claim->service->withdrawn || claim->service->wanted != BLX_SERVICE_RUNNING) {
 		return SIM_EXCUSE_NOT_WANTED;
 	}
-	if (claim->service->migration[0] != '\0') {
-		return SIM_EXCUSE_MIGRATION;
-	}
-	return awaits_slow_stop(claim) ? SIM_EXCUSE_SLOW_STOP : SIM_JUDGED;
+	return claim->service->migration[0] != '\0' ? SIM_EXCUSE_MIGRATION : SIM_JUDGED;
 }
 
 /* Pending says that no fault is known. A new run may take its grace to show one. */
@@ -190,6 +154,9 @@ static enum sim_excuse judge_cause(
 	bool has_fault = cause != SIM_CAUSE_EXIT && instance->answering_ns == 0;
 	enum sim_excuse excuse = has_fault ? excuse_cause(claim) : SIM_JUDGED;
 
+	sim_restart_at(&since, judge->stale_ns[claim->member->number], SIM_EXCUSE_REPLICA_LAGS);
+	since_ns = sim_later_ns(sim_later_ns(since_ns, since.at_ns),
+		judge->conditions.hosts[claim->host->number].blind_ns);
 	blx__check_fill_defaults(&check);
 	bound_ns += blx__check_has_probe(&check) ? (uint64_t)check.grace * SIM_MS : 0;
 	judge->counters[SIM_COUNT_CORRECTED] += instance->is_misreported;
@@ -221,20 +188,18 @@ static struct sim_restart restart_of(
 {
 	unsigned host = claim->host->number;
 	enum sim_condition condition = judge->conditions.hosts[host].is;
-	struct sim_restart since = sim_conditions_since(&judge->conditions, host);
-	struct sim_restart unheard = judge->instances[host][claim->unit].unheard;
+	struct sim_restart since = judge->conditions.since;
 
+	sim_restart_merge(&since, judge->conditions.hosts[host].sight.since);
 	if (condition != SIM_HOST_SILENT && condition != SIM_HOST_DISKLESS) {
-		sim_restart_at(&since, unheard.at_ns,
-			unheard.excuse == SIM_EXCUSE_NO_QUORUM ? SIM_EXCUSE_STALE_SHARD
-							       : unheard.excuse);
+		sim_restart_merge(&since, judge->instances[host][claim->unit].unheard);
 	}
-	sim_restart_at(&since, judge->stale_ns[claim->member->number], SIM_EXCUSE_STALE_SHARD);
 	return since;
 }
 
 enum sim_excuse sim_truth_judge(struct sim_availability *judge, const struct sim_claim *claim)
 {
+	const struct sim_quorum *quorum;
 	struct sim_restart since;
 
 	if (claim->host == NULL) {
@@ -245,7 +210,11 @@ enum sim_excuse sim_truth_judge(struct sim_availability *judge, const struct sim
 		return SIM_JUDGED;
 	}
 	if (judge->conditions.leader == NULL) {
-		return judge_without_quorum(judge, claim);
+		return judge_without_quorum(judge, claim, &judge->conditions.groups[0]);
+	}
+	quorum = sim_shard_examine(&judge->conditions, claim->name, NULL).quorum;
+	if (quorum != NULL && quorum->leader == NULL) {
+		return judge_without_quorum(judge, claim, quorum);
 	}
 	since = restart_of(judge, claim);
 	if (claim->verdict == BLX_VERDICT_READY) {

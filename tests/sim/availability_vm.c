@@ -45,21 +45,6 @@ struct sim_restart sim_vm_last_fault(const struct sim_cluster *cluster, unsigned
 		.excuse = SIM_EXCUSE_VM_FAULT};
 }
 
-/* Each attempt waits for RestartSec=, and the unit fails at its start limit. */
-uint64_t sim_vm_reboot_ns(const struct sim_member *host, unsigned unit)
-{
-	const struct sim_site *site = site_of(host, unit);
-	uint64_t most_ns;
-	uint64_t ns;
-
-	if (site == NULL || site->waited_ns <= site->vm->ended_ns) {
-		return 0;
-	}
-	most_ns = SIM_START_LIMIT * (site->vm->vms->restart_ns + SIM_SPAWN_MS * SIM_MS);
-	ns = site->waited_ns - site->vm->ended_ns;
-	return ns < most_ns ? ns : most_ns;
-}
-
 /* ---- truth ---------------------------------------------------------------------- */
 
 /* The status gives a VM the verdict of its service. But the VM's record has a verdict of its own,
@@ -83,8 +68,8 @@ static void judge_record(struct sim_availability *judge, const struct sim_claim 
 						   record.host_node, &node) != 0
 			     ? &node
 			     : NULL;
-	claim.verdict = blx__verdict_of(blx__verdict_decide(
-		blx__vm_facts_of(&record), blx__node_condition_of(claim.node), 0));
+	claim.verdict = blx__verdict_of(
+		blx__verdict_decide(blx__vm_facts_of(&record), blx__node_facts_of(claim.node), 0));
 	if (claim.verdict != BLX_VERDICT_READY ||
 		(of_service->verdict == BLX_VERDICT_READY && of_service->host == claim.host)) {
 		return;

@@ -18,10 +18,6 @@ bool sim_vm_may_live_on(const struct sim_member *host, unsigned unit);
 /* Returns the last fault that has hit the VM on any host. */
 struct sim_restart sim_vm_last_fault(const struct sim_cluster *cluster, unsigned unit);
 
-/* Returns how much longer a VM may be reported as ready: the time for which systemd on that host
- * has waited to boot the guest again. */
-uint64_t sim_vm_reboot_ns(const struct sim_member *host, unsigned unit);
-
 /* Judges what only VMs have: their own record, and the pause of a live migration. Call for each
  * record of the leader. */
 void sim_vm_judge(struct sim_availability *judge, const struct sim_claim *claim);

@@ -6,6 +6,9 @@
 #include "cluster/member/impl.h"
 #include "workload/member/module.h"
 
+/* "manager" in the table of docs/operate/failover.md. */
+#define MANAGER_NS (9 * SIM_S)
+
 static uint64_t now_of(const struct sim_conditions *conditions)
 {
 	return conditions->cluster->world->now_ns;
@@ -126,7 +129,8 @@ static bool awaits_fence(const struct sim_member *host)
 	return steward->is_refused || blx__clone_is_suspected(host->node->group);
 }
 
-static struct sim_finding examine_host(struct sim_conditions *conditions, struct sim_member *host)
+static struct sim_finding examine_host(
+	struct sim_conditions *conditions, struct sim_member *host, bool has_stall)
 {
 	const struct sim_host_condition *condition = &conditions->hosts[host->number];
 
@@ -137,7 +141,7 @@ static struct sim_finding examine_host(struct sim_conditions *conditions, struct
 		conditions->injected_ns = now_of(conditions);
 		return erratic(SIM_EXCUSE_SHUTDOWN);
 	}
-	if (has_erratic_manager(&host->manager, conditions->updated_ns)) {
+	if (has_stall) {
 		conditions->injected_ns = now_of(conditions);
 		return erratic(SIM_EXCUSE_MANAGER_HANGS);
 	}
@@ -153,17 +157,41 @@ static struct sim_finding examine_host(struct sim_conditions *conditions, struct
 		       : condition->member;
 }
 
+/* A host that can write reports a manager that hangs. The end of the hang restarts the times. */
+static void sight_update(struct sim_conditions *conditions, struct sim_member *host, bool has_stall)
+{
+	struct sim_host_condition *condition = &conditions->hosts[host->number];
+	uint64_t now_ns = now_of(conditions);
+
+	sim_restart_merge(&condition->sight.since, condition->member.since);
+	finding_update(&condition->sight, examine_host(conditions, host, false), now_ns);
+	if (condition->sight.is != SIM_HOST_SOUND && condition->stalled_ns != 0) {
+		sim_restart_at(&condition->sight.since, now_ns, condition->sight.excuse);
+	}
+	if (has_stall && (condition->stalled_ns == 0 || condition->sight.since.at_ns == now_ns)) {
+		condition->stalled_ns = now_ns;
+	}
+	if (condition->stalled_ns != 0 &&
+		(!has_stall || now_ns <= condition->stalled_ns + MANAGER_NS ||
+			now_ns <= host->manager.jobs.hangs_ns + MANAGER_NS / 3)) {
+		condition->blind_ns = now_ns;
+	}
+	condition->stalled_ns = has_stall ? condition->stalled_ns : 0;
+}
+
 static void host_update(
 	struct sim_conditions *conditions, struct sim_member *host, const struct sim_member *leader)
 {
 	struct sim_host_condition *condition = &conditions->hosts[host->number];
 	struct sim_finding all = {condition->is, condition->excuse, condition->since};
+	bool has_stall = has_erratic_manager(&host->manager, conditions->updated_ns);
 
 	finding_update(
 		&condition->member, examine_member(conditions, host, leader), now_of(conditions));
 	condition->has_sound_member = condition->member.is == SIM_HOST_SOUND;
 	sim_restart_merge(&all.since, condition->member.since);
-	finding_update(&all, examine_host(conditions, host), now_of(conditions));
+	finding_update(&all, examine_host(conditions, host, has_stall), now_of(conditions));
+	sight_update(conditions, host, has_stall);
 	condition->is = all.is;
 	condition->excuse = all.excuse;
 	condition->since = all.since;

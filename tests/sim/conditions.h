@@ -36,6 +36,9 @@ struct sim_host_condition {
 	struct sim_restart since;
 	struct sim_finding process; /* its member by itself, whatever its links do */
 	struct sim_finding member;  /* as the leader of group 0 sees it */
+	struct sim_finding sight;   /* all of the host, as far as its reports depend on it */
+	uint64_t stalled_ns;        /* since when its service manager is erratic; 0: it is not */
+	uint64_t blind_ns;          /* until then it need not have noticed that */
 	bool has_sound_member;      /* whatever its service manager does */
 	bool is_being_fenced;       /* a node has claimed the order to power it off */
 	unsigned incarnation;
@@ -106,8 +109,9 @@ void sim_quorums_update(struct sim_conditions *conditions);
 
 /* What a service depends on beyond group 0. Without shards, all is zero. */
 struct sim_shard_condition {
-	struct sim_restart reports; /* since then its host can write to its group */
-	struct sim_restart steps;   /* and the leader and the host can act on its record */
+	struct sim_restart reports;      /* since then its host can write to its group */
+	struct sim_restart steps;        /* and the leader and the host can act on its record */
+	const struct sim_quorum *quorum; /* borrowed; of its group */
 };
 
 /* host NULL: the service has none. Needs a leader of group 0. */

@@ -190,7 +190,8 @@ static struct sim_shard_condition group_examine(
 	const struct sim_conditions *conditions, unsigned group, const struct sim_member *host)
 {
 	const struct sim_quorum *quorum = &conditions->groups[group];
-	struct sim_shard_condition is = {.reports = quorum->since, .steps = quorum->since};
+	struct sim_shard_condition is = {
+		.reports = quorum->since, .steps = quorum->since, .quorum = quorum};
 	struct sim_finding found;
 
 	if (quorum->leader == NULL) {

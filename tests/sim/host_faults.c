@@ -65,7 +65,7 @@ static void stall(struct sim_host_faults *faults, struct sim_member *victim, uns
 		: fault == SIM_FAULT_HANG  ? "a PID 1 that hangs"
 					   : "its D-Bus stopped",
 		(ull)(for_ns / SIM_MS));
-	sim_jobs_stall(&victim->manager, fault == SIM_FAULT_BUS, world->now_ns + for_ns);
+	sim_jobs_hang(&victim->manager, fault == SIM_FAULT_BUS, world->now_ns + for_ns);
 	if (sim_chance(&faults->rng, 500)) {
 		sim_nemesis_silence(faults->nemesis, victim, for_ns);
 	} else if (sim_chance(&faults->rng, 500)) {

@@ -6,6 +6,9 @@
  */
 #include "manager.h"
 
+/* The longest time in which the real table notices a hang. */
+#define NOTICE_NS (6 * SIM_S)
+
 static uint64_t later(uint64_t a, uint64_t b)
 {
 	return a > b ? a : b;
@@ -230,6 +233,41 @@ void sim_jobs_stall(struct sim_manager *manager, bool is_bus_only, uint64_t unti
 	*until = later(*until, until_ns);
 }
 
+bool sim_jobs_are_known_to_hang(const struct sim_manager *manager)
+{
+	const struct sim_jobs *jobs = &manager->jobs;
+	uint64_t now_ns = sim_manager_world(manager)->now_ns;
+
+	return jobs->hangs_ns != 0 && now_ns >= jobs->hangs_ns && now_ns < silent_until_ns(jobs);
+}
+
+static void on_notice(struct sim_event *event)
+{
+	struct sim_manager *manager = event->data;
+
+	if (sim_jobs_are_known_to_hang(manager)) {
+		sim_event_at(sim_manager_world(manager), event, silent_until_ns(&manager->jobs));
+	} else {
+		manager->jobs.hangs_ns = 0;
+	}
+	for (unsigned i = 0; i < manager->copies->count; i++) {
+		sim_event_cancel(sim_manager_world(manager), &manager->list[i].tell);
+		sim_unit_tell_soon(&manager->list[i]);
+	}
+}
+
+void sim_jobs_hang(struct sim_manager *manager, bool is_bus_only, uint64_t until_ns)
+{
+	struct sim_world *world = sim_manager_world(manager);
+	struct sim_jobs *jobs = &manager->jobs;
+
+	if (jobs->hangs_ns == 0 || world->now_ns >= silent_until_ns(jobs)) {
+		jobs->hangs_ns = world->now_ns + NOTICE_NS;
+		sim_event_at(world, &jobs->notice, jobs->hangs_ns);
+	}
+	sim_jobs_stall(manager, is_bus_only, until_ns);
+}
+
 uint64_t sim_jobs_stop_ns(struct sim_manager *manager, uint64_t own_ns)
 {
 	struct sim_jobs *jobs = &manager->jobs;
@@ -260,6 +298,7 @@ void sim_jobs_init(struct sim_manager *manager, unsigned number)
 	blx__list_init(&jobs->gating);
 	sim_event_init(&jobs->resume, on_resume, manager);
 	sim_event_init(&jobs->reload, on_reloaded, manager);
+	sim_event_init(&jobs->notice, on_notice, manager);
 }
 
 void sim_jobs_lose(struct sim_manager *manager)
@@ -268,7 +307,9 @@ void sim_jobs_lose(struct sim_manager *manager)
 	unsigned i;
 
 	jobs->busy_until_ns = jobs->bus_until_ns = jobs->stopping_until_ns = 0;
+	jobs->hangs_ns = 0;
 	jobs->is_reload_due = false;
+	sim_event_cancel(sim_manager_world(manager), &jobs->notice);
 	sim_event_cancel(sim_manager_world(manager), &jobs->resume);
 	sim_event_cancel(sim_manager_world(manager), &jobs->reload);
 	for (i = 0; i < manager->copies->count; i++) {

@@ -24,7 +24,8 @@ static struct sim_manager *manager_of(struct blx__units *units)
 
 static bool is_lost(const struct sim_manager *manager)
 {
-	return sim_manager_world(manager)->now_ns < manager->lost_until_ns;
+	return sim_manager_world(manager)->now_ns < manager->lost_until_ns ||
+	       sim_jobs_are_known_to_hang(manager);
 }
 
 void sim_unit_tell_soon(struct sim_unit *unit)

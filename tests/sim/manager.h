@@ -115,6 +115,8 @@ struct sim_jobs {
 	uint64_t busy_until_ns;     /* PID 1 reloads or hangs */
 	uint64_t bus_until_ns;      /* D-Bus is stopped */
 	uint64_t stopping_until_ns; /* the end of the last stop */
+	uint64_t hangs_ns;          /* when the table notices the last hang of either; 0: none */
+	struct sim_event notice;    /* fires then, and at the end of that hang */
 	struct blx__list queue;     /* calls that PID 1 has not read yet */
 	struct blx__list gating;    /* calls that wait for a reload, or for a new guard */
 	struct sim_event resume;
@@ -359,6 +361,9 @@ void sim_jobs_write_gate(struct sim_unit *unit, struct sim_gate gate);
 bool sim_jobs_may_run(struct sim_manager *manager, struct sim_event *event);
 bool sim_jobs_may_answer(struct sim_manager *manager, struct sim_event *event);
 void sim_jobs_stall(struct sim_manager *manager, bool is_bus_only, uint64_t until_ns);
+/* The same while the member runs. Its table notices that as systemd/units/unit_ping.c does. */
+void sim_jobs_hang(struct sim_manager *manager, bool is_bus_only, uint64_t until_ns);
+bool sim_jobs_are_known_to_hang(const struct sim_manager *manager);
 /* Returns how long a stop takes on this host, if it needs own_ns by itself. */
 uint64_t sim_jobs_stop_ns(struct sim_manager *manager, uint64_t own_ns);
 

@@ -93,7 +93,6 @@ static void begin_start(struct sim_unit *unit)
 static void wait_for_restart(struct sim_unit *unit)
 {
 	sim_unit_settle(unit, BLX_EFAILED);
-	site_of(unit)->waited_ns = vms_of(unit)->world->now_ns + vms_of(unit)->restart_ns;
 	enter(unit, SIM_SITE_WAITING, vms_of(unit)->restart_ns);
 }
 

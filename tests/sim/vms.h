@@ -99,7 +99,6 @@ struct sim_site {
 	bool has_tap;
 	unsigned starts; /* that count for the start limit */
 	uint32_t restarts;
-	uint64_t waited_ns; /* the end of its last wait for a restart; may be in the future */
 
 	struct sim_process process;
 	struct sim_event end;  /* of the process: a crash, or the guest has shut down */
