@@ -221,6 +221,10 @@ static int start(const struct host *host, struct unit *unit, const struct blx__u
 		set(unit, BLX_UNIT_HAS_FAILED);
 		return BLX_EFAILED;
 	}
+	if (call->setup != NULL && call->setup->only_binds &&
+		unit->status.active != BLX_UNIT_ACTIVE) {
+		return 0;
+	}
 	unit->exclusive = call->setup != NULL && call->setup->exclusive;
 	unit->stop_ms = unit->exclusive ? call->setup->stop_timeout_ms : unit->stop_ms;
 	unit->stays = call->setup != NULL && call->setup->stays;

@@ -256,6 +256,7 @@ static void on_call(struct blx__units *units, struct blx__unit_call *call)
 	message->epoch = call->setup != NULL ? call->setup->epoch : 0;
 	message->copy_digest = call->setup != NULL ? call->setup->copy_digest : 0;
 	message->is_transient = call->setup != NULL && call->setup->argv != NULL;
+	message->only_binds = call->setup != NULL && call->setup->only_binds;
 	message->stays = call->setup != NULL && call->setup->stays;
 	if (call->setup != NULL) {
 		message->parts = sim_parts_setup_of(&call->setup->parts);

@@ -88,6 +88,7 @@ struct sim_message {
 	char address[BLX__IP_TEXT_SIZE]; /* floating; empty: none */
 	bool exclusive;
 	bool stays;
+	bool only_binds;
 	bool is_transient;
 	struct sim_parts_setup parts;
 	struct blx__unit_call *call; /* the process's; NULL: it is dead, or was told */

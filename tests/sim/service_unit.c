@@ -269,7 +269,7 @@ static void perform_start(struct sim_unit *unit, struct sim_message *message)
 	sim_systemd_reset_failed(unit);
 	/* A transient unit that exists gets no job, even if it is stopping. */
 	if (message->verb == BLX_UNIT_START &&
-		(unit->active == BLX_UNIT_ACTIVE ||
+		(unit->active == BLX_UNIT_ACTIVE || message->only_binds ||
 			(sim_unit_is_transient(unit->number) && sim_unit_is_active(unit)))) {
 		sim_unit_tell_soon(unit);
 		sim_message_reply(message, 0);

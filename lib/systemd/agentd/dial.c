@@ -25,6 +25,7 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *peer, void 
 	dial->has_parts = (peer->features & BLX__AGENTD_PARTS) != 0;
 	dial->has_fence_agents = (peer->features & BLX__AGENTD_FENCE_AGENTS) != 0;
 	dial->has_long_commands = (peer->features & BLX__AGENTD_LONG_COMMANDS) != 0;
+	dial->has_binds = (peer->features & BLX__AGENTD_BINDS) != 0;
 	dial->has_copies = (peer->features & BLX__AGENTD_COPIES) != 0;
 	dial->has_holders = (peer->features & BLX__AGENTD_HOLDERS) != 0;
 	if (!dial->has_gates) {

@@ -38,6 +38,7 @@ struct blx__agentd_dial {
 	bool has_parts;         /* and BLX__AGENTD_PARTS */
 	bool has_fence_agents;  /* and BLX__AGENTD_FENCE_AGENTS */
 	bool has_long_commands; /* and BLX__AGENTD_LONG_COMMANDS */
+	bool has_binds;         /* and BLX__AGENTD_BINDS */
 	bool has_copies;        /* and BLX__AGENTD_COPIES */
 	bool has_holders;       /* and BLX__AGENTD_HOLDERS */
 	bool is_open;

@@ -204,6 +204,9 @@ enum call_flags {
 		     CALL_ADDRESS | CALL_INPUTS | CALL_DELAY
 };
 
+/* Stands for BLX_UNIT_START with only_binds, because the flags of a call are all in use. */
+#define VERB_BIND 69
+
 static void put_setup(struct blx__buf *buf, const struct blx__unit_setup *setup)
 {
 	size_t count = 0;
@@ -234,7 +237,10 @@ void blx__agentd_put_call(struct blx__buf *buf, const struct blx__unit_call *cal
 
 	put_text(buf, call->manager);
 	put_text(buf, call->unit);
-	blx__put_u8(buf, (uint8_t)call->verb);
+	blx__put_u8(
+		buf, (uint8_t)(call->verb == BLX_UNIT_START && setup != NULL && setup->only_binds
+				       ? VERB_BIND
+				       : call->verb));
 	blx__put_u32(buf, call->timeout_ms);
 	blx__put_u8(
 		buf, (uint8_t)((setup != NULL ? CALL_SETUP : 0) |
@@ -333,6 +339,10 @@ int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *
 			blx__get_bytes(&reader, BLX__DELIVERY_LEN_MAX, &ret_call->setup.inputs_len);
 	}
 	ret_call->setup.exclusive = (flags & CALL_EXCLUSIVE) != 0;
+	if (unit->verb == VERB_BIND && ret_call->setup.exclusive) {
+		unit->verb = BLX_UNIT_START;
+		ret_call->setup.only_binds = true;
+	}
 	ret_call->setup.remains = (flags & CALL_REMAINS) != 0;
 	ret_call->setup.stays = (flags & CALL_STAYS) != 0;
 	reader.failed = reader.failed || (ret_call->setup.stays && !ret_call->setup.exclusive);

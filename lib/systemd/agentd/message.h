@@ -46,6 +46,9 @@
  * BLX__UNIT_HALT. */
 #define BLX__AGENTD_PARTS (UINT64_C(1) << 55)
 
+/* A bit of the hello of blixard-agentd: it knows only_binds of a setup. */
+#define BLX__AGENTD_BINDS (UINT64_C(1) << 56)
+
 /* A bit of both hellos. The sender knows fence_ms of a hold, and a watch's results for that. */
 #define BLX__AGENTD_LIMITS (UINT64_C(1) << 57)
 

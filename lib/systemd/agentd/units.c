@@ -418,8 +418,8 @@ static int check(const char *manager, const char *unit, blx_error *error)
 	return 0;
 }
 
-/* An older blixard-agentd binds each exclusive unit, which is safe, delays no shutdown, and
- * notes no digest. */
+/* An older blixard-agentd binds each exclusive unit, which is safe, delays no shutdown, notes
+ * no digest, and starts a unit that ends while it is bound. */
 static void put_call(struct far_units *far, const struct blx__unit_call *call)
 {
 	struct blx__unit_call known = *call;
@@ -430,6 +430,7 @@ static void put_call(struct far_units *far, const struct blx__unit_call *call)
 		setup.stays = setup.stays && far->dial.has_gates;
 		setup.shutdown_delay_ms = far->dial.has_gates ? setup.shutdown_delay_ms : 0;
 		setup.copy_digest = far->dial.has_copies ? setup.copy_digest : 0;
+		setup.only_binds = setup.only_binds && far->dial.has_binds;
 		known.setup = &setup;
 	}
 	blx__agentd_put_call(&far->out, &known);

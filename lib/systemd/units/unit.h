@@ -58,6 +58,9 @@ struct blx__unit_setup {
 	/* An exclusive unit is gated, but not bound (units/stay.h). A start changes this also for a
 	 * unit that runs. A table that cannot unbind the unit leaves it bound. */
 	bool stays;
+	/* Of a START of an exclusive unit that was up: if it has ended since, it stays down,
+	 * because its data was not checked. */
+	bool only_binds;
 	struct blx__unit_parts parts;
 };
 

@@ -94,6 +94,12 @@ static inline bool blx__doing_is_start(const struct blx__doing *doing)
 	       doing->call->verb == BLX__UNIT_PREPARE;
 }
 
+/* Such a start has no job. A unit that runs without its inputs is still restarted. */
+static inline bool blx__doing_only_binds(const struct blx__doing *doing)
+{
+	return doing->call->setup != NULL && doing->call->setup->only_binds && !doing->restarts;
+}
+
 static inline bool blx__doing_is_stop(const struct blx__doing *doing)
 {
 	return doing->call->verb == BLX_UNIT_STOP || doing->call->verb == BLX_UNIT_KILL;

@@ -164,7 +164,7 @@ void blx__doing_look(struct blx__doing *doing)
 		blx__unit_shared_clear(doing->manager, doing->call->unit);
 		blx__unit_inputs_remove(doing->manager, doing->call->unit);
 	}
-	if (verb != BLX_UNIT_START && verb != BLX_UNIT_RESTART) {
+	if ((verb != BLX_UNIT_START && verb != BLX_UNIT_RESTART) || blx__doing_only_binds(doing)) {
 		blx__doing_finish(doing);
 		return;
 	}

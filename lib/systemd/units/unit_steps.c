@@ -278,6 +278,10 @@ static void step_ask(struct blx__doing *doing)
 	struct blx__unit_call *call = doing->call;
 	sd_bus *bus = blx__bus_get(doing->manager->bus);
 
+	if (blx__doing_only_binds(doing)) {
+		blx__doing_next(doing);
+		return;
+	}
 	if (doing->is_running && is_transient(call)) {
 		blx__doing_next(doing); /* if it has ended since, a new unit would lack its files */
 		return;

@@ -185,6 +185,7 @@ static void round_raise(struct blx__doing *doing)
 		part_start(doing, down);
 	} else if (scan->wanted->data_kind == BLX__DATA_NONE ||
 		   doing->call->verb == BLX__UNIT_PREPARE ||
+		   (doing->call->setup->only_binds && is_down(&doing->read.status)) ||
 		   permit_grant(doing, BLX__PERMIT_DATA)) {
 		blx__doing_next(doing);
 	}

@@ -470,6 +470,44 @@ Test(agentd, the_digest_of_a_copy_goes_both_ways, .init = begin, .fini = end)
 	cr_assert_eq(watch.copy_digest, 77);
 }
 
+static void bind_unit(void)
+{
+	static const struct blx__unit_setup setup = {.service = "web",
+		.node = "n1",
+		.stop_timeout_ms = 500,
+		.exclusive = true,
+		.only_binds = true};
+
+	call = (struct blx__unit_call){.verb = BLX_UNIT_START,
+		.manager = "",
+		.unit = "web.service",
+		.setup = &setup,
+		.done = on_done};
+	units->ops->call(units, &call);
+	pipe_net_run(&net);
+	cr_assert_not_null(host.call);
+	cr_assert_eq(host.call->verb, BLX_UNIT_START);
+}
+
+Test(agentd, a_start_that_only_binds_arrives_as_such, .init = begin, .fini = end)
+{
+	bind_unit();
+	cr_assert(host.call->setup->only_binds);
+}
+
+static void begin_without_binds(void)
+{
+	lacked_features = BLX__AGENTD_BINDS;
+	begin();
+	lacked_features = 0;
+}
+
+Test(agentd, an_earlier_one_binds_by_a_start, .init = begin_without_binds, .fini = end)
+{
+	bind_unit();
+	cr_assert_not(host.call->setup->only_binds);
+}
+
 static void begin_without_copies(void)
 {
 	lacked_features = BLX__AGENTD_COPIES;
