@@ -116,6 +116,9 @@ enum blx_record_kind {
 	 *	                 list: the names of the ports at which it does not listen at that
 	 *	                 address. Discovery omits them
 	 *	restarted        value of restart that was last carried out
+	 *	restart_digest, restart_pid
+	 *	                 integers: the host's note of the last restart that it has begun,
+	 *	                 and the id of the main process before it
 	 *	started_with     integer: digest of the command that the unit was started with;
 	 *	                 0: unknown. It also covers env, secrets, files and enforce
 	 *	inputs_digest    integer: likewise, for the contents of its secrets and files

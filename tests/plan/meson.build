@@ -33,14 +33,14 @@ foreach name : [
     'failover', 'fence-time', 'sharded-fence-time',
     'move-data', 'move-data-aborted', 'move-data-crashes', 'move-data-drain', 'move-data-leases',
     'move-data-refused',
-    'stamp-local', 'stamp-shared', 'stamp-faults', 'stamp-running',
+    'stamp-local', 'stamp-shared', 'stamp-bound', 'stamp-faults', 'stamp-running',
     'failover-by-hand', 'failover-shared', 'health', 'incomplete-constraint',
     'first-start', 'first-start-changed', 'unit-changed', 'unit-missing', 'long-name', 'migration',
     'migration-aborted', 'migration-shared',
     'migration-silent-target', 'orphan-placement', 'prefers-its-host', 'reassign-target-lost', 'rebalance',
     'reboot', 'recovery', 'rejoined-host',
     'region-demoted', 'region-promoted', 'region-vms',
-    'removed-host', 'restart-pending',
+    'removed-host', 'restart-once', 'restart-pending',
     'namesake', 'namesake-data', 'namesake-failed', 'namesake-forged', 'namesake-maintenance',
     'namesake-upgraded', 'namesake-vm',
     'restored-hold', 'restored-hold-early', 'restored-hosts', 'restored-shared-data',
@@ -87,6 +87,7 @@ plan_rollouts = executable('plan-rollouts', files('rollouts.c'),
   link_whole: plan_fleet + [plan_cluster], link_args: oracle_link_args, kwargs: member_args)
 test('plan-rollouts', plan_rollouts, suite: 'unit', timeout: 120)
 
+subdir('lifecycle')
 subdir('sequences')
 if with_sim
   subdir('members')

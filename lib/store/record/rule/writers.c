@@ -18,7 +18,8 @@ static const char *const *const fields_of[] = {
 		"copy_of", "copy_digest", "withdrawn", "seen_node", "data_left"),
 	[BLX__WRITER_HOST] = FIELDS("seen", "seen_at", "readiness", "loopback_only",
 		"unreachable_ports", "restarted", "started_with", "inputs_digest", "inputs_changed",
-		"failed_at", "killed", "job_state", "job_exit", "fence_agreed", "fence_epoch"),
+		"failed_at", "killed", "job_state", "job_exit", "fence_agreed", "fence_epoch",
+		"restart_digest", "restart_pid"),
 	[BLX__WRITER_DERIVED] = FIELDS("state", "timestamp", "outcomes"),
 	/*
 	 *	field                the host                     the leader

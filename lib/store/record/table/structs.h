@@ -281,6 +281,8 @@ struct blx__service {
 	size_t unreachable_ports_count; /* at which it does not listen there */
 	char unreachable_ports[BLX__PORTS_MAX][BLX__PORT_NAME_SIZE];
 	int64_t restarted;            /* value of restart that was last carried out */
+	int64_t restart_digest;       /* of the last restart that the host has begun */
+	int64_t restart_pid;          /* the main process before that restart; 0: none */
 	int64_t started_with;         /* digest of the command that runs; 0: unknown */
 	int64_t failures;             /* halved for every 5 minutes that it runs */
 	int64_t failed_at;            /* time of the last failure */

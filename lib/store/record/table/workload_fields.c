@@ -301,6 +301,8 @@ static const struct blx__field service_fields[] = {
 	{BOOL(SERVICE, loopback_only), ADDED_ORDER(BLX__FORMAT_PROBES), HARMLESS},
 	{TEXTS(SERVICE, unreachable_ports), ADDED(BLX__FORMAT_PROBES), HARMLESS},
 	{COUNTER(SERVICE, restarted), HARMLESS},
+	{COUNTER(SERVICE, restart_digest), ADDED(BLX__FORMAT_OUTCOMES), HARMLESS},
+	{COUNTER(SERVICE, restart_pid), ADDED(BLX__FORMAT_OUTCOMES), HARMLESS},
 	{COUNTER(SERVICE, started_with), ADDED(BLX__FORMAT_HOST_REPORTS), HARMLESS},
 	{COUNTER(SERVICE, failures), HARMLESS},
 	{TIME(SERVICE, failed_at), HARMLESS},

@@ -67,6 +67,8 @@ void blx__agent_wish_of(const struct blx__service *service, struct blx__host_id 
 		.has_ended = blx__service_has_ended(service),
 		.restart = service->restart,
 		.restarted = service->restarted,
+		.restart_digest = service->restart_digest,
+		.restart_pid = service->restart_pid,
 		.command = blx__service_command_digest(service),
 		.started_with = service->started_with,
 		.has_new_stop_timeout = blx__service_has_new_stop_timeout(service),

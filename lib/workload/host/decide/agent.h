@@ -46,6 +46,8 @@ struct blx__agent_wish {
 	bool has_ended; /* on whichever node had it */
 	int64_t restart;
 	int64_t restarted;
+	int64_t restart_digest; /* these two as in the record */
+	int64_t restart_pid;
 	int64_t command;      /* its digest */
 	int64_t started_with; /* the same for the command that runs; 0: unknown */
 	bool has_new_stop_timeout;
@@ -187,7 +189,9 @@ struct blx__agent_view {
 	bool may_shut_down;  /* the status is newer than shuts_down */
 	bool rests;          /* the workload is to run, but must stop to save its state (rest.h) */
 	bool defers_restart; /* a restart needs a stop timeout that the leader must agree to */
-	bool is_reporting;   /* a report is in flight */
+	int64_t restart_digest; /* of the restart that is due; 0: none, or the record cannot have it
+				 */
+	bool is_reporting;      /* a report is in flight */
 	struct {
 		uint64_t lease_until_ns;
 		uint64_t guard_until_ns; /* from guard_time.h */
@@ -233,7 +237,10 @@ struct blx__agent_step {
 	bool has_left;      /* report that the service no longer runs here, where it was before */
 	bool says_restarts; /* the detail says that systemd starts the unit again */
 	bool was_restarted;
-	int job_state; /* enum blx__job_state to report with a note; 0: none */
+	int64_t restart_digest; /* to write with restart_pid, before that restart; 0: none */
+	uint32_t restart_pid;
+	bool finds_restart_done; /* by a call whose result this process has not got */
+	int job_state;           /* enum blx__job_state to report with a note; 0: none */
 	int64_t job_exit;
 	bool is_readiness; /* report the next field, the reason and detail, and nothing else */
 	int readiness;     /* enum blx_readiness; also reported with seen */

@@ -108,6 +108,7 @@ static void on_start_sent(struct blx__lifecycle *state, const struct blx__lifecy
 	state->start.epoch = wish->epoch;
 	state->start.restart = only_binds ? wish->restarted : wish->restart;
 	state->start.stays = wish->stays;
+	state->noted_restart = only_binds ? state->noted_restart : 0;
 	state->end = BLX__END_OWN;
 	state->stop_failed = state->stop_failed && was_up(state); /* a new run gets a clean stop */
 	state->address = event->sent.has_address ? BLX__ADDRESS_ADDED : BLX__ADDRESS_NONE;
@@ -213,6 +214,8 @@ static void on_report_sent(struct blx__lifecycle *state, const struct blx__lifec
 {
 	const struct blx__agent_step *step = event->report.step;
 
+	state->noted_restart =
+		step->restart_digest != 0 ? step->restart_digest : state->noted_restart;
 	state->report.seen = step->seen;
 	state->report.job_state = step->job_state;
 	state->report.says_restarts = blx__agent_step_reports(step) && !step->is_readiness
@@ -311,6 +314,19 @@ static void take_status(struct blx__poll *poll)
 	}
 }
 
+/* Another process than the noted one proves the restart, unless this member knows that it has not
+ * sent the call. Then systemd has restarted the unit, and without a new command. */
+static bool is_restart_done(const struct blx__poll *poll)
+{
+	int64_t digest = poll->view->restart_digest;
+
+	return digest != 0 && digest == poll->wish->restart_digest &&
+	       digest != poll->state->noted_restart && blx__poll_is_restart_due(poll) &&
+	       !blx__poll_is_calling(poll) && poll->failed == NULL && poll->status != NULL &&
+	       blx__unit_is_up(poll->status) && poll->status->main_pid != 0 &&
+	       poll->status->main_pid != poll->wish->restart_pid;
+}
+
 /* These hold whatever the table says. */
 static void check_effects(const struct blx__poll *poll, const struct blx__agent_step *effects)
 {
@@ -350,6 +366,10 @@ static void on_poll(struct blx__lifecycle *state, const struct blx__lifecycle_ev
 		poll.wish = &wish;
 	}
 	take_status(&poll);
+	if (is_restart_done(&poll)) {
+		state->restarted = poll.wish->restart;
+		effects->finds_restart_done = true;
+	}
 	poll.conditions = blx__poll_conditions(&poll);
 	if (poll.wish->job_state != BLX__JOB_NONE) {
 		poll.conditions |= blx__run_observe(&poll, &state->job);
@@ -361,6 +381,10 @@ static void on_poll(struct blx__lifecycle *state, const struct blx__lifecycle_ev
 	effects->row = row;
 	blx__poll_effects(&poll,
 		(row->conditions & ~poll.conditions) == 0 ? row->action : BLX__DO_WAIT, effects);
+	if ((row->conditions & ~poll.conditions) == UINT32_C(1) << BLX__IF_NOTED) {
+		effects->restart_digest = view->restart_digest;
+		effects->restart_pid = poll.status->main_pid;
+	}
 	effects->waiver = blx__stay_waiver_of(&poll);
 	check_effects(&poll, effects);
 }

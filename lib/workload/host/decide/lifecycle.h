@@ -60,9 +60,10 @@ struct blx__lifecycle {
 	/* The present run. */
 	int64_t set_up;    /* the epoch for which this process has started or bound it; 0: none */
 	int64_t restarted; /* the latest restart request that this process has fulfilled */
-	bool ran;          /* the unit was up, and its end has not been reported */
-	bool stop_failed;  /* the last stop did not stop the unit, so the next one is a kill */
-	bool is_tidy;      /* the unit was stopped, and nothing has started it since */
+	int64_t noted_restart; /* the digest that this process has written, until its call */
+	bool ran;              /* the unit was up, and its end has not been reported */
+	bool stop_failed;      /* the last stop did not stop the unit, so the next one is a kill */
+	bool is_tidy;          /* the unit was stopped, and nothing has started it since */
 	enum blx__end_cause end;
 	enum blx__address_setup address;
 	struct blx__run_memory job;

@@ -35,6 +35,12 @@ static inline bool blx__poll_is_set_up(const struct blx__poll *poll)
 	return poll->state->set_up == poll->wish->epoch;
 }
 
+static inline bool blx__poll_is_restart_due(const struct blx__poll *poll)
+{
+	return poll->wish->restart > poll->wish->restarted &&
+	       poll->wish->restart > poll->state->restarted;
+}
+
 /* A unit that the host refuses has not run for the service, whatever its status says. */
 static inline bool blx__poll_has_run(const struct blx__poll *poll)
 {

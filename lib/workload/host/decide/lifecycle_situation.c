@@ -17,18 +17,12 @@
  * a failure waits this long, which is no longer than the pause before the next start. */
 #define DOUBT_NS BLX__NS_PER_S
 
-/* In a restart, a unit may rely on its own TimeoutStopSec=. It gets at least twice systemd's
+/* A unit that is to run may rely on its own TimeoutStopSec=. It gets at least twice systemd's
  * default, which covers the stop and ExecStopPost=. */
 #define HUNG_MIN_MS 180000
 
 /* An upgrade of a unit's package may take its file away for a moment. */
 #define UNLOADABLE_FAILURES 3
-
-static bool is_restart_due(const struct blx__poll *poll)
-{
-	return poll->wish->restart > poll->wish->restarted &&
-	       poll->wish->restart > poll->state->restarted;
-}
 
 /* ---- conditions ------------------------------------------------------------------ */
 
@@ -65,6 +59,8 @@ uint32_t blx__poll_conditions(const struct blx__poll *poll)
 	return bit_if(BLX__IF_MAY_START,
 		       is_allowed && !view->bars_start && now_ns >= state->retry_ns) |
 	       bit_if(BLX__IF_MAY_STOP, is_allowed && now_ns >= state->stop_again_ns) |
+	       bit_if(BLX__IF_NOTED, !blx__poll_is_restart_due(poll) || view->restart_digest == 0 ||
+					     view->restart_digest == poll->wish->restart_digest) |
 	       bit_if(BLX__IF_SETTLED, unchanged_ns >= SETTLE_NS) |
 	       bit_if(BLX__IF_CERTAIN, is_certain(poll)) | bit_if(BLX__IF_PROVEN, is_proven(poll)) |
 	       bit_if(BLX__IF_STABLE,
@@ -127,11 +123,13 @@ static enum blx__goal goal_of_service(const struct blx__poll *poll)
 	if (poll->view->defers_restart && !wish->migrating) {
 		return BLX__GOAL_DEFER;
 	}
-	if (is_restart_due(poll)) {
+	if (blx__poll_is_restart_due(poll)) {
 		return BLX__GOAL_RESTART;
 	}
-	return wish->is_suspended && wish->seen != BLX_SERVICE_UNKNOWN ? BLX__GOAL_MAINTAIN
-								       : BLX__GOAL_RUN;
+	return wish->is_suspended && wish->seen != BLX_SERVICE_UNKNOWN &&
+			       wish->restart <= wish->restarted
+		       ? BLX__GOAL_MAINTAIN
+		       : BLX__GOAL_RUN;
 }
 
 static enum blx__goal goal_of(const struct blx__poll *poll)
@@ -226,16 +224,14 @@ static enum blx__unit_phase phase_of_up(const struct blx__poll *poll)
 	return health == BLX__CHECK_GAVE_UP ? BLX__UNIT_IS_FAILING : BLX__UNIT_IS_UNHEALTHY;
 }
 
-/* The gate of an exclusive unit limits its stops. A stop by "systemctl stop" of a service that runs
- * is left to systemd, until an operator asks for a restart. */
+/* The gate of an exclusive unit limits its stops. A restarted member cannot know who has begun the
+ * stop of a shared one, so the same limit holds for all. */
 static bool is_hung(const struct blx__poll *poll)
 {
 	const struct blx__agent_wish *wish = poll->wish;
 	int64_t limit_ms = blx__agent_stop_limit_ms(wish);
 
 	return poll->status->active == BLX_UNIT_DEACTIVATING && wish->shared &&
-	       (poll->state->start.verb == BLX_UNIT_RESTART || is_restart_due(poll) ||
-		       wish->seen == BLX_SERVICE_FAILED) &&
 	       poll->now_ns - poll->state->stopping_ns >=
 		       (uint64_t)((limit_ms > HUNG_MIN_MS ? limit_ms : HUNG_MIN_MS) *
 				  BLX__NS_PER_MS);
@@ -316,7 +312,7 @@ static bool is_crash_due(const struct blx__poll *poll)
 
 	return poll->state->crashed && !poll->wish->vm && !has_recovered &&
 	       blx__poll_holds(poll, BLX__IF_MAY_START) && blx__poll_is_set_up(poll) &&
-	       poll->state->address != BLX__ADDRESS_IN_DOUBT && !is_restart_due(poll);
+	       poll->state->address != BLX__ADDRESS_IN_DOUBT && !blx__poll_is_restart_due(poll);
 }
 
 static enum blx__unreported failure_of(const struct blx__poll *poll)

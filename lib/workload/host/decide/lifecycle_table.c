@@ -127,10 +127,10 @@ const struct blx__transition blx__transitions[] = {
 		DO(REPORT_END), IF(SETTLED)},
 	/* The start also fulfils a restart. */
 	{G(RUN) | G(RESTART), M(FULL), P(DOWN), ~F(START), ANY,
-		DO(START), IF(MAY_START)},
+		DO(START), IF(MAY_START) | IF(NOTED)},
 	/* systemd would leave the unit so for ever. */
 	{G(RUN) | G(RESTART), M(FULL), P(RESTART_LOST), F(NONE), ANY,
-		DO(RESTART), IF(MAY_START)},
+		DO(RESTART), IF(MAY_START) | IF(NOTED)},
 	/* The record may be about a former member of this name. */
 	{G(RUN) | G(RESTART), M(KEEP), P(DOWN) | P(STALE) | P(HUNG) | P(UNLOADABLE), ~F(START), ANY,
 		DO(WAIT), 0},
@@ -168,7 +168,7 @@ const struct blx__transition blx__transitions[] = {
 	/* An operator's restart does not wait for RestartSec=. */
 	{G(RESTART), ALLOWED,
 	 P(RUNNING) | P(NO_ADDRESS) | P(FAILING) | P(UNHEALTHY) | P(RESTART_WAIT), ~F(START), ANY,
-		DO(RESTART), IF(MAY_START)},
+		DO(RESTART), IF(MAY_START) | IF(NOTED)},
 	/* systemd would repeat that for ever, without any notice. */
 	{G(RUN) | G(MAINTAIN), ALLOWED,
 	 P(RUNNING) | P(FAILING) | P(UNHEALTHY) | P(RESTART_WAIT), F(CRASH), ANY,

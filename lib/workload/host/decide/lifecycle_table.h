@@ -68,7 +68,8 @@ enum blx__unit_phase {
 	BLX__UNIT_IS_UNLOADABLE, /* found, without a usable unit file, after three failures */
 	BLX__UNIT_IS_STALE,      /* a copy of another template runs, or the stop of an earlier run
 				  * is not over */
-	BLX__UNIT_IS_HUNG,       /* a shared unit that is to restart has not stopped in time */
+	BLX__UNIT_IS_HUNG,       /* shared, and stopping for too long: twice its stop timeout
+				  * and 5 s, but at least 3 min */
 	BLX__UNIT_IS_RESTART_WAIT, /* crashed, and systemd waits for RestartSec= */
 	BLX__UNIT_IS_RESTART_LOST, /* systemd has dropped that restart, as a dependency has failed
 				    */
@@ -103,6 +104,9 @@ enum blx__condition {
 	BLX__IF_MAY_START, /* the back-off is over, and neither the allow list nor the data forbid
 			    * a start. The copy of a VM also needs a valid lease */
 	BLX__IF_MAY_STOP,  /* the last stop has ended 0.5 s ago, and the allow list has the unit */
+	BLX__IF_NOTED,     /* no restart is due, or the record has the process that it
+			    * replaces. The host writes that first, so that a restarted
+			    * member does not repeat the restart */
 	BLX__IF_SETTLED,   /* the status has not changed for 0.3 s */
 	BLX__IF_CERTAIN,   /* a shutdown of the host cannot be the cause of the failed start */
 	BLX__IF_PROVEN,    /* the unit is up for as long as its last back-off, at most 30 s */

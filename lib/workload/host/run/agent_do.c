@@ -2,6 +2,7 @@
 #include "workload/host/run/agent_impl.h"
 
 #include "core/base/assert.h"
+#include "core/base/crc32c.h"
 #include "core/base/format.h"
 #include "core/base/log_event.h"
 #include "core/base/mem.h"
@@ -170,8 +171,10 @@ static uint64_t digest_to_note(const struct blx__agent_entry *entry, int verb)
 	return continues && entry->wish.shared ? entry->watch.copy_digest : entry->wish.copy_digest;
 }
 
-static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, int verb)
+static void start(struct blx__agent_entry *entry, const struct blx__tree *tree,
+	const struct blx__agent_step *step)
 {
+	int verb = step->verb;
 	struct blx__agent_call *call = &entry->start;
 	struct blx__service *service = blx__agent_read(entry, tree);
 
@@ -201,6 +204,7 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 		.address =
 			service->address[0] != '\0' && !service->shared ? service->address : NULL,
 		.exclusive = !service->shared,
+		.only_binds = step->action == BLX__DO_BIND && entry->driver == &blx__driver_data,
 		.parts = blx__unit_parts_of(service),
 		.remains = blx__service_is_job(service)};
 	if (call->argv == NULL || !blx__agent_inputs_prepare(call, tree)) {
@@ -317,6 +321,10 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		blx__agent_report(step, agent->ops->time_ns(agent->data), service);
 	}
 	service->waiver = step->waiver;
+	if (step->restart_digest != 0) {
+		service->restart_digest = step->restart_digest;
+		service->restart_pid = step->restart_pid;
+	}
 	if (is_command_unreported(entry, tree)) {
 		service->started_with = entry->started_with;
 	}
@@ -415,6 +423,20 @@ static enum blx__gate_view gate_of(const struct blx__agent_entry *entry)
 		       : BLX__GATE_IS_UNSURE;
 }
 
+/* A restart that has begun with another command, or on another host, is a different restart. */
+static int64_t restart_digest_of(const struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	const struct blx__agent_wish *wish = &entry->wish;
+	int64_t facts[] = {wish->epoch, wish->restart, wish->command, 0};
+
+	if (!wish->owned || wish->restart <= wish->restarted ||
+		blx__setting_of(tree, BLX__SETTING_VERSION) < BLX__FORMAT_OUTCOMES) {
+		return 0;
+	}
+	facts[3] = blx__agent_inputs_digest(entry, tree);
+	return 1 + (int64_t)blx__crc32c(0, facts, sizeof facts);
+}
+
 static void view_of(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view)
 {
@@ -433,6 +455,7 @@ static void view_of(
 		.rests = agent->rests && wish->may_rest && blx__agent_wish_is_to_run(wish),
 		.defers_restart = wish->has_new_stop_timeout && wish->restart > wish->restarted &&
 				  has_host_reports(tree),
+		.restart_digest = restart_digest_of(entry, tree),
 		.is_reporting = entry->report != 0,
 		.status = entry->known ? &entry->status : NULL,
 		.refusal = entry->refused.code != 0 ? &entry->refused : NULL,
@@ -484,7 +507,8 @@ static void keep_order(
 static bool is_report_due(const struct blx__agent_entry *entry, const struct blx__tree *tree,
 	const struct blx__agent_step *step)
 {
-	return blx__agent_step_reports(step) || step->waiver != entry->wish.waiver ||
+	return blx__agent_step_reports(step) || step->restart_digest != 0 ||
+	       step->waiver != entry->wish.waiver ||
 	       (entry->agent->lease_until_ns != 0 &&
 		       (is_command_unreported(entry, tree) ||
 			       blx__agent_data_is_unreported(entry) ||
@@ -517,9 +541,14 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 	blx__agent_send(
 		entry, &(struct blx__lifecycle_event){.kind = BLX__ON_POLL, .view = &view}, &step);
 	step.is_readiness = step.is_readiness && has_host_reports(tree);
+	if (step.finds_restart_done) {
+		entry->started_with = entry->wish.command;
+		entry->inputs.started = blx__agent_inputs_digest(entry, tree);
+		entry->inputs.is_known = true;
+	}
 	keep_order(entry, tree, &step);
 	if (step.verb == BLX_UNIT_START || step.verb == BLX_UNIT_RESTART) {
-		start(entry, tree, step.verb);
+		start(entry, tree, &step);
 	} else if (step.verb != 0) {
 		stop(entry, step.verb);
 	}

@@ -368,6 +368,10 @@ void blx__agent_inputs_take(struct blx__agent_entry *entry, const struct blx__se
 /* Adds the inputs to the setup of a start. False: out of memory. */
 bool blx__agent_inputs_prepare(struct blx__agent_call *call, const struct blx__tree *tree);
 
+/* Returns the digest of the secrets and files in the tree. 0: there is none, or one is missing. */
+int64_t blx__agent_inputs_digest(
+	const struct blx__agent_entry *entry, const struct blx__tree *tree);
+
 /* Ends the back-off of a service whose last missing secret or file has come. */
 void blx__agent_inputs_follow(struct blx__agent_entry *entry, const struct blx__tree *tree);
 

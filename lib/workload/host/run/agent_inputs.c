@@ -112,7 +112,7 @@ bool blx__agent_inputs_prepare(struct blx__agent_call *call, const struct blx__t
 	return true;
 }
 
-static int64_t current_digest(const struct blx__agent_entry *entry, const struct blx__tree *tree)
+int64_t blx__agent_inputs_digest(const struct blx__agent_entry *entry, const struct blx__tree *tree)
 {
 	struct blx__agent_sources *sources = entry->inputs.sources;
 	uint64_t stamp;
@@ -136,7 +136,7 @@ void blx__agent_inputs_follow(struct blx__agent_entry *entry, const struct blx__
 {
 	struct blx__agent_inputs *inputs = &entry->inputs;
 
-	if (inputs->sources != NULL && current_digest(entry, tree) == 0) {
+	if (inputs->sources != NULL && blx__agent_inputs_digest(entry, tree) == 0) {
 		inputs->has_lacked = true;
 	} else if (inputs->has_lacked && !entry->start.busy && entry->state.failed.code == 0) {
 		/* Not earlier, because the report of a failure begins a back-off. */
@@ -150,7 +150,7 @@ static bool has_changed(
 	const struct blx__agent_entry *entry, const struct blx__tree *tree, int64_t *ret_started)
 {
 	const struct blx__agent_inputs *inputs = &entry->inputs;
-	int64_t current = current_digest(entry, tree);
+	int64_t current = blx__agent_inputs_digest(entry, tree);
 
 	*ret_started = inputs->is_known ? inputs->started : inputs->recorded;
 	if (*ret_started == 0 && !inputs->is_known && entry->state.set_up != 0) {

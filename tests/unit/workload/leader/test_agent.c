@@ -24,8 +24,9 @@ static void given(int active)
 		.stop_ms = 500};
 	status =
 		(blx_unit_status){.size = sizeof status, .load = BLX_UNIT_LOADED, .active = active};
-	state = (struct blx__lifecycle){
-		.up_ns = NOW - 60 * S, .set_up = active == BLX_UNIT_ACTIVE ? 3 : 0};
+	state = (struct blx__lifecycle){.up_ns = NOW - 60 * S,
+		.stopping_ns = NOW,
+		.set_up = active == BLX_UNIT_ACTIVE ? 3 : 0};
 	view = (struct blx__agent_view){
 		.wish = &wish, .status = &status, .lease = BLX__HOST_LEASE_VALID};
 }
@@ -321,6 +322,33 @@ Test(agent, a_shared_service_joins_the_stop_of_its_last_run_but_not_of_this_one)
 	wish.seen = BLX_SERVICE_RUNNING;
 	when_decided();
 	then(0, 0);
+}
+
+Test(agent, a_shared_unit_that_hangs_in_a_restart_is_killed_after_three_minutes)
+{
+	given(BLX_UNIT_DEACTIVATING);
+	wish.shared = true;
+	wish.seen = BLX_SERVICE_RUNNING;
+	state.start.verb = BLX_UNIT_RESTART;
+	state.stopping_ns = NOW - 179 * S;
+	when_decided();
+	then(0, 0);
+	state.stopping_ns = NOW - 180 * S;
+	when_decided();
+	then(BLX_UNIT_KILL, 0);
+	wish.stop_ms = 100000;
+	when_decided();
+	then(0, 0);
+}
+
+Test(agent, a_restart_boots_a_vm_that_waits_for_systemd)
+{
+	given(BLX_UNIT_ACTIVATING);
+	(void)strcpy(status.sub, "auto-restart");
+	wish.vm = true;
+	wish.restart = 1;
+	when_decided();
+	then(BLX_UNIT_START, 0);
 }
 
 Test(agent, a_start_under_way_gives_way_to_a_stop)

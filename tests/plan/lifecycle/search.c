@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Tries all short sequences of events on each kind of service, from a stopped and from a running
+ *one. Each event is followed by each number of steps up to GAP, so the next one meets every phase.
+ *After each sequence the faults end, and the service must reach what the cluster wants.
+ *
+ *	plan-lifecycle EVENTS GAP [FAULT]
+ *
+ * With the name of a planted fault it succeeds if the search finds the violation that it causes.
+ */
+#include "plan/lifecycle/world.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define EVENTS_MAX 8
+#define TICK_NS    (400 * BLX__NS_PER_MS)
+
+/* In the situations with this phase and this action, the table gets another action and loses its
+ * conditions. */
+static const struct fault {
+	const char *name;
+	enum blx__unit_phase phase;
+	enum blx__action action;
+	enum blx__action instead;
+	const char *violation;
+} faults[] = {
+	{"no-kill", BLX__UNIT_IS_HUNG, BLX__DO_KILL, BLX__DO_WAIT, "stuck"},
+	{"no-note", BLX__UNIT_IS_RUNNING, BLX__DO_RESTART, BLX__DO_RESTART, "nobody has asked"},
+	{"no-restart", BLX__UNIT_IS_RUNNING, BLX__DO_RESTART, BLX__DO_REPORT_RUNNING,
+		"restart is lost"},
+	{"no-check", BLX__UNIT_IS_FOUND, BLX__DO_BIND, BLX__DO_START, "data check"},
+	{"no-binding", BLX__UNIT_IS_FOUND, BLX__DO_BIND, BLX__DO_STOP, "may run"},
+};
+
+static const struct fault *planted;
+static bool is_found;
+static unsigned events_max;
+static unsigned gap_max;
+static unsigned long sequences;
+static struct {
+	enum event event;
+	unsigned gap;
+} path[EVENTS_MAX];
+
+const struct blx__transition *__real_blx__transition_of(const struct blx__situation *situation);
+const struct blx__transition *__wrap_blx__transition_of(const struct blx__situation *situation);
+
+const struct blx__transition *__wrap_blx__transition_of(const struct blx__situation *situation)
+{
+	static struct blx__transition wrong;
+	const struct blx__transition *row = __real_blx__transition_of(situation);
+
+	if (planted == NULL || situation->phase != planted->phase ||
+		row->action != planted->action) {
+		return row;
+	}
+	wrong.action = planted->instead;
+	return &wrong;
+}
+
+/* blx__transition_of() asserts that exactly one row covers a situation. */
+static unsigned check_table(void)
+{
+	unsigned count = BLX__GOAL_COUNT * BLX__PERMISSION_COUNT * BLX__UNIT_PHASE_COUNT *
+			 BLX__UNREPORTED_COUNT * BLX__RECORDED_COUNT;
+
+	for (unsigned i = 0; i < count; i++) {
+		struct blx__situation situation = {.goal = i % BLX__GOAL_COUNT};
+		unsigned rest = i / BLX__GOAL_COUNT;
+
+		situation.permission = rest % BLX__PERMISSION_COUNT;
+		rest /= BLX__PERMISSION_COUNT;
+		situation.phase = rest % BLX__UNIT_PHASE_COUNT;
+		rest /= BLX__UNIT_PHASE_COUNT;
+		situation.failure = rest % BLX__UNREPORTED_COUNT;
+		situation.recorded = rest / BLX__UNREPORTED_COUNT;
+		(void)__real_blx__transition_of(&situation);
+	}
+	return count;
+}
+
+static bool is_sound(const struct world *world, unsigned count)
+{
+	struct world end = *world;
+
+	sequences++;
+	world_settle(&end);
+	if (end.violation != NULL) {
+		is_found = planted != NULL && strstr(end.violation, planted->violation) != NULL;
+		printf("%s, %s:", end.violation, kind_names[end.kind]);
+		for (unsigned i = 0; i < count; i++) {
+			printf(" %s +%u", event_names[path[i].event], path[i].gap);
+		}
+		printf("\n");
+	}
+	return end.violation == NULL;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): at most EVENTS_MAX deep */
+static bool search(const struct world *from, unsigned count, unsigned depth)
+{
+	for (enum event event = 0; event < EVENT_COUNT; event++) {
+		struct world world = *from;
+
+		if (!world_apply(&world, event)) {
+			continue;
+		}
+		path[count].event = event;
+		path[count].gap = 0;
+		if (count + 1 == depth && !is_sound(&world, depth)) {
+			return false;
+		}
+		for (; count + 1 < depth && path[count].gap <= gap_max; path[count].gap++) {
+			if (!search(&world, count + 1, depth)) {
+				return false;
+			}
+			world_tick(&world, TICK_NS);
+		}
+	}
+	return true;
+}
+
+/* Shorter sequences come first, so that a violation has a short cause. */
+static bool search_kind(enum kind kind)
+{
+	struct world stopped;
+	struct world running;
+
+	world_init(&stopped, kind);
+	running = stopped;
+	(void)world_apply(&running, EVENT_START);
+	world_settle(&running);
+	for (unsigned depth = 1; depth <= events_max; depth++) {
+		if (!search(&running, 0, depth)) {
+			printf("from a running service\n");
+			return false;
+		}
+		if (!search(&stopped, 0, depth)) {
+			printf("from a stopped service\n");
+			return false;
+		}
+	}
+	return true;
+}
+
+int main(int argc, char **argv)
+{
+	bool ok = true;
+
+	for (size_t i = 0; argc > 3 && i < sizeof faults / sizeof faults[0]; i++) {
+		planted = strcmp(argv[3], faults[i].name) == 0 ? &faults[i] : planted;
+	}
+	events_max = argc > 2 ? (unsigned)strtoul(argv[1], NULL, 10) : 0;
+	if (events_max == 0 || events_max > EVENTS_MAX || (argc > 3 && planted == NULL)) {
+		(void)fprintf(stderr, "usage: plan-lifecycle EVENTS GAP [FAULT]\n");
+		return 2;
+	}
+	gap_max = (unsigned)strtoul(argv[2], NULL, 10);
+	if (planted == NULL) {
+		printf("%zu rows cover %u situations\n", blx__transitions_count, check_table());
+	}
+	for (enum kind kind = 0; kind < KIND_COUNT && (ok || planted == NULL); kind++) {
+		ok = search_kind(kind) && ok;
+	}
+	printf("%lu sequences\n", sequences);
+	return (planted != NULL ? is_found : ok) ? 0 : 1;
+}
