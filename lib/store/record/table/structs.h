@@ -136,7 +136,7 @@ struct blx__node_member {
 
 /* What has become of an operator's request. */
 enum blx__result {
-	BLX__RESULT_NONE = 0, /* there was no request */
+	BLX__RESULT_NONE = 0, /* no request */
 	BLX__RESULT_PENDING = 1,
 	BLX__RESULT_DONE = 2,
 	BLX__RESULT_FAILED = 3,
