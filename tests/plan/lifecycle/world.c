@@ -3,7 +3,7 @@
 
 #include "store/record/service/waiver.h"
 
-#include <string.h>
+#include <stdio.h>
 
 #define S         ((uint64_t)BLX__NS_PER_S)
 #define TICKS_MAX 100
@@ -58,7 +58,8 @@ static void send_status(struct world *world)
 		status->job = unit->state == UNIT_STARTING || unit->state == UNIT_STOPPING;
 		status->main_pid = has_process(world) ? unit->pid : 0;
 		status->restarts = unit->restarts;
-		(void)strcpy(status->sub, unit->state == UNIT_WAITING ? "auto-restart" : "");
+		(void)snprintf(status->sub, sizeof status->sub, "%s",
+			unit->state == UNIT_WAITING ? "auto-restart" : "");
 	}
 	send(world, (struct blx__lifecycle_event){.kind = BLX__ON_STATUS, .status = status}, NULL);
 }

@@ -382,6 +382,7 @@ static void on_poll(struct blx__lifecycle *state, const struct blx__lifecycle_ev
 	blx__poll_effects(&poll,
 		(row->conditions & ~poll.conditions) == 0 ? row->action : BLX__DO_WAIT, effects);
 	if ((row->conditions & ~poll.conditions) == UINT32_C(1) << BLX__IF_NOTED) {
+		INVARIANT(poll.status != NULL); /* no such row covers an unknown phase */
 		effects->restart_digest = view->restart_digest;
 		effects->restart_pid = poll.status->main_pid;
 	}
