@@ -2,7 +2,7 @@
 /*
  * The service manager of a simulated host, behind the table of units/unit.h: units take
  * their time to start and to stop, fail, hang, crash soon after they are up or late, are
- * stopped by hand; every other one is unloaded when it ends; the bus is lost at times; and
+ * stopped by hand; every other one is transient; the bus is lost at times; and
  * the guard stops what is exclusive when the lease is over by the clock of the host,
  * whatever became of the member. What it was asked is done even if who asked is dead by
  * then. It ends with the host's power only.
@@ -14,7 +14,7 @@
  *	parts.c          mounts and roles, and the note that the host may write
  *	host_list.c      the list of allowed units
  *	listeners.c      ports, and what answers at them
- *	service_unit.c   the units of plain services; vm_unit.c has those of VMs
+ *	service_unit.c   the units of plain services (systemd.h); vm_unit.c has those of VMs
  *
  * Who runs where is known to all of them: of an exclusive unit there may be one at a
  * time, and none with a token older than one that was seen.
@@ -208,7 +208,7 @@ struct sim_unit {
 	bool is_admitted;       /* its start has passed the gate, and has no process yet */
 	bool bound;             /* the copy that runs was started as an exclusive one */
 	int ends;               /* what its start comes to: 0 or BLX_E... */
-	bool again;             /* to be started when it has stopped */
+	bool again;             /* of a VM: to be started when it has stopped */
 	struct sim_event next;  /* end of starting or stopping */
 	struct sim_event crash;
 	struct sim_message *waits; /* owned; for that end; NULL: nobody */
@@ -234,7 +234,6 @@ struct sim_unit {
 	bool held;         /* the gate allows it */
 	bool env_incoming; /* it will start as the target of a live migration */
 	bool next_held;    /* these three are in the hold on its way */
-	bool has_exited;   /* it is active without a process (RemainAfterExit=) */
 	bool next_incoming;
 	uint64_t next_epoch;
 	uint32_t limit_ms; /* as in units/guard/limit.h; 0: none */
