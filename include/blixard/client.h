@@ -206,7 +206,8 @@ BLX_API int blx_status(blx_client *client, uint32_t timeout_ms, char **ret_json,
 /*
  * Returns the health of the members, as the leader sees it, as JSON text:
  *
- *   {"leader","health","quorum_margin","members":[{"name","health","voter","heard_ms_ago"}]}
+ *   {"leader","health","quorum_margin",
+ *    "members":[{"name","health","voter","heard_ms_ago","can_leave"}]}
  *
  * A member is "Healthy" if the leader heard from it less than 5 s ago, "Degraded" if less
  * than 30 s ago, and "Failed" otherwise. /:config/health.degraded_after and
