@@ -40,7 +40,7 @@ foreach name : [
     'migration-silent-target', 'orphan-placement', 'prefers-its-host', 'reassign-target-lost', 'rebalance',
     'reboot', 'recovery', 'rejoined-host',
     'region-demoted', 'region-promoted', 'region-vms',
-    'removed-host', 'restart-once', 'restart-pending',
+    'removed-host', 'restart-once', 'restart-pending', 'restart-returns',
     'namesake', 'namesake-data', 'namesake-failed', 'namesake-forged', 'namesake-maintenance',
     'namesake-upgraded', 'namesake-vm',
     'restored-hold', 'restored-hold-early', 'restored-hosts', 'restored-shared-data',

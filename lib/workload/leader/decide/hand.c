@@ -127,6 +127,8 @@ void blx__service_leave(struct blx__service *service, const char *to)
 
 void blx__service_give(struct blx__service *service, const char *node, uint64_t revision)
 {
+	bool had_left = service->left_count > 0;
+
 	PRE(service->owner[0] == '\0' || strcmp(service->owner, node) != 0);
 
 	blx__service_leave(service, node);
@@ -144,7 +146,10 @@ void blx__service_give(struct blx__service *service, const char *node, uint64_t 
 	service->stop_agreed =
 		service->stop_timeout > 0 ? service->stop_timeout : BLX__STOP_TIMEOUT_MS;
 	service->fence_agreed = service->fence_epoch = 0;
-	service->restarted = service->restart;
+	/* A shared service may come back to an old process, which the host would only bind. */
+	if (!had_left && service->left_count == 0) {
+		service->restarted = service->restart;
+	}
 	service->failures_before = service->failures;
 	service->node_maintenance = 0;
 	service->waiver = blx__waiver_is_asked(service) ? BLX_WAIVER_GRANTED : BLX_WAIVER_NONE;

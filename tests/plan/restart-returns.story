@@ -1,0 +1,16 @@
+# A shared service leaves a silent host before its restart, and comes back to its old process.
+given the setting health.failed_after is 10s
+given host a
+given host b
+given web runs on a shared true
+given the calls for web wait on b
+when host a is cut off
+when a client sets restart of web to 1
+when 14 s pass
+when host b is cut off
+when 9 s pass
+then web was started 1 times
+when host a is back
+when 10 s pass
+then web runs on a
+then web was started 2 times
