@@ -19,7 +19,7 @@ COLUMNS = {"G": ("goal", "GOAL"), "M": ("permission", "PERMISSION"), "P": ("phas
            "IF": ("condition", "IF"), "DO": ("action", "DO")}
 # The phases that an action leads to, if it changes the phase.
 LEADS_TO = {"start": "preparing, starting --> running", "bind": "starting --> running",
-            "restart": "starting --> running", "stop": "stopping --> down", "kill": "stopping --> down",
+            "restart": "starting --> running", "stop": "stopping --> down",
             "report-end": "down", "report-check": "unhealthy"}
 COMMENT = r"/\*((?:(?!\*/).)*)\*/"
 

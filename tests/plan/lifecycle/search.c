@@ -26,7 +26,7 @@ static const struct fault {
 	enum blx__action instead;
 	const char *violation;
 } faults[] = {
-	{"no-kill", BLX__UNIT_IS_HUNG, BLX__DO_KILL, BLX__DO_WAIT, "stuck"},
+	{"no-kill", BLX__UNIT_IS_CHANGING, BLX__DO_STOP, BLX__DO_WAIT, "stuck"},
 	{"no-note", BLX__UNIT_IS_RUNNING, BLX__DO_RESTART, BLX__DO_RESTART, "nobody has asked"},
 	{"no-restart", BLX__UNIT_IS_RUNNING, BLX__DO_RESTART, BLX__DO_REPORT_RUNNING,
 		"restart is lost"},

@@ -7,6 +7,8 @@
 
 #define S         ((uint64_t)BLX__NS_PER_S)
 #define TICKS_MAX 100
+/* TimeoutStopSec= of a shared unit. */
+#define OWN_TIMEOUT_NS (600 * S)
 
 const char *const kind_names[] = {
 	"exclusive", "restarting", "shared", "data", "vm", "job", "waived"};
@@ -120,6 +122,9 @@ static void spawn(struct world *world)
 
 static void begin_stop(struct world *world, bool starts_again)
 {
+	if (world->unit.state != UNIT_STOPPING) {
+		world->unit.stop_began_ns = world->now_ns;
+	}
 	world->unit.starts_again = starts_again;
 	world->unit.job_request = starts_again ? world->unit.job_request : 0;
 	set_unit(world, has_process(world) ? UNIT_STOPPING : UNIT_DOWN);
@@ -190,8 +195,16 @@ static void step_unit(struct world *world)
 	}
 }
 
+/* Only a unit that is to run may wait for systemd's kill. The host must end all other stops. */
+static bool is_killed_by_systemd(const struct world *world)
+{
+	return world->unit.state == UNIT_STOPPING && world->record.wanted == BLX_SERVICE_RUNNING &&
+	       !world->is_leaving && world->now_ns - world->unit.stop_began_ns >= OWN_TIMEOUT_NS;
+}
+
 static void step_systemd(struct world *world)
 {
+	world->unit.stop_hangs = world->unit.stop_hangs && !is_killed_by_systemd(world);
 	if (!world->has_bus) {
 		end_call(world, &world->start, BLX_ECONNECT);
 		end_call(world, &world->stop, BLX_ECONNECT);

@@ -28,7 +28,7 @@ enum event {
 	EVENT_START_BY_HAND,
 	EVENT_CHECK_FAILS,
 	EVENT_START_FAILS, /* the next one */
-	EVENT_STOP_HANGS,  /* the next one, until a kill */
+	EVENT_STOP_HANGS,  /* the next one, until a kill or the unit's own timeout */
 	EVENT_BUS,         /* goes, or comes back */
 	EVENT_LEASE,       /* likewise, with the quorum */
 	EVENT_MEMBER,      /* restarts */
@@ -47,6 +47,7 @@ struct unit {
 	bool is_sick;
 	bool start_fails;
 	bool stop_hangs;
+	uint64_t stop_began_ns;
 };
 
 struct call {

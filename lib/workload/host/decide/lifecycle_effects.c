@@ -141,8 +141,6 @@ static int verb_of(const struct blx__poll *poll, enum blx__action action)
 	case BLX__DO_STOP: /* a kill would leave the units around one that is down */
 		return poll->state->stop_failed && !blx__unit_is_down(poll->status) ? BLX_UNIT_KILL
 										    : BLX_UNIT_STOP;
-	case BLX__DO_KILL:
-		return BLX_UNIT_KILL;
 	default:
 		return 0;
 	}

@@ -17,10 +17,6 @@
  * a failure waits this long, which is no longer than the pause before the next start. */
 #define DOUBT_NS BLX__NS_PER_S
 
-/* A unit that is to run may rely on its own TimeoutStopSec=. It gets at least twice systemd's
- * default, which covers the stop and ExecStopPost=. */
-#define HUNG_MIN_MS 180000
-
 /* An upgrade of a unit's package may take its file away for a moment. */
 #define UNLOADABLE_FAILURES 3
 
@@ -224,19 +220,6 @@ static enum blx__unit_phase phase_of_up(const struct blx__poll *poll)
 	return health == BLX__CHECK_GAVE_UP ? BLX__UNIT_IS_FAILING : BLX__UNIT_IS_UNHEALTHY;
 }
 
-/* The gate of an exclusive unit limits its stops. A restarted member cannot know who has begun the
- * stop of a shared one, so the same limit holds for all. */
-static bool is_hung(const struct blx__poll *poll)
-{
-	const struct blx__agent_wish *wish = poll->wish;
-	int64_t limit_ms = blx__agent_stop_limit_ms(wish);
-
-	return poll->status->active == BLX_UNIT_DEACTIVATING && wish->shared &&
-	       poll->now_ns - poll->state->stopping_ns >=
-		       (uint64_t)((limit_ms > HUNG_MIN_MS ? limit_ms : HUNG_MIN_MS) *
-				  BLX__NS_PER_MS);
-}
-
 /* A copy needs no lease, so its unit outlasts its record and the member of its host. A later copy
  * may get the same unit, and must not vouch for the process of another template. A unit without a
  * note counts as the right one: an earlier release or the boot has started it. */
@@ -287,9 +270,6 @@ static enum blx__unit_phase phase_of(const struct blx__poll *poll)
 	}
 	if (blx__unit_is_down(status)) {
 		return blx__poll_is_calling(poll) ? BLX__UNIT_IS_PREPARING : phase_of_down(poll);
-	}
-	if (is_hung(poll)) {
-		return BLX__UNIT_IS_HUNG;
 	}
 	if (blx__poll_is_calling(poll)) {
 		return BLX__UNIT_IS_STARTING;

@@ -25,7 +25,7 @@
 #define INACTIVE  (P(DOWN) | P(ENDED) | P(UNSYNCED))
 #define UP        (P(RUNNING) | P(FOUND) | P(NO_ADDRESS) | P(FAILING) | P(UNHEALTHY) | \
 	P(UNLOADABLE))
-#define UNSTEADY  (P(STALE) | P(HUNG) | P(RESTART_WAIT) | P(RESTART_LOST) | P(CHANGING))
+#define UNSTEADY  (P(STALE) | P(RESTART_WAIT) | P(RESTART_LOST) | P(CHANGING))
 #define IN_FLIGHT (P(PREPARING) | P(STARTING) | P(STOPPING))
 #define KNOWN     (INACTIVE | UP | UNSTEADY | IN_FLIGHT | P(AT_GATE))
 
@@ -132,13 +132,13 @@ const struct blx__transition blx__transitions[] = {
 	{G(RUN) | G(RESTART), M(FULL), P(RESTART_LOST), F(NONE), ANY,
 		DO(RESTART), IF(MAY_START) | IF(NOTED)},
 	/* The record may be about a former member of this name. */
-	{G(RUN) | G(RESTART), M(KEEP), P(DOWN) | P(STALE) | P(HUNG) | P(UNLOADABLE), ~F(START), ANY,
+	{G(RUN) | G(RESTART), M(KEEP), P(DOWN) | P(STALE) | P(UNLOADABLE), ~F(START), ANY,
 		DO(WAIT), 0},
 	/* Likewise. */
 	{G(RUN) | G(RESTART), M(KEEP), P(RESTART_LOST), F(NONE), ANY,
 		DO(WAIT), 0},
 	/* In maintenance the unit is the operator's. */
-	{G(MAINTAIN), ALLOWED, P(DOWN) | P(STALE) | P(HUNG) | P(UNLOADABLE), ~F(START), ANY,
+	{G(MAINTAIN), ALLOWED, P(DOWN) | P(STALE) | P(UNLOADABLE), ~F(START), ANY,
 		DO(WAIT), 0},
 	/* Likewise. */
 	{G(MAINTAIN), ALLOWED, P(RESTART_LOST), F(NONE), ANY,
@@ -154,9 +154,6 @@ const struct blx__transition blx__transitions[] = {
 	/* systemd refuses to bind the unit, which must not run for ever as Failed. */
 	{G(RUN) | G(RESTART), M(FULL), P(UNLOADABLE), ~F(START), ANY,
 		DO(STOP), IF(MAY_STOP) | IF(MAY_START)},
-	/* systemd may wait for ever. */
-	{G(RUN) | G(RESTART), M(FULL), P(HUNG), ~F(START), ANY,
-		DO(KILL), IF(MAY_STOP)},
 
 	/* == The service is to run, and its unit runs or systemd works on it */
 	/* The unit is not interrupted. A restart that is due follows. */
@@ -200,7 +197,7 @@ const struct blx__transition blx__transitions[] = {
 	/* systemd starts it again. Meanwhile the service is not ready. */
 	{G(RUN) | G(MAINTAIN), ALLOWED, P(RESTART_WAIT), F(NONE), ANY,
 		DO(WAIT), 0},
-	/* systemd's job ends first. Meanwhile the service is not ready. */
+	/* systemd's job ends first, by the unit's own timeouts. The service is not ready. */
 	{SERVICE, ALLOWED, P(AT_GATE) | P(CHANGING), F(NONE), ANY,
 		DO(WAIT), 0},
 	/* The leader acts next. */
@@ -208,7 +205,7 @@ const struct blx__transition blx__transitions[] = {
 		DO(WAIT), 0},
 
 	/* == A VM migrates */
-	/* The guest is lost. */
+	/* The guest is lost. A migration that succeeds changes the owner first, and so the goal. */
 	{G(SEND), ALLOWED, P(ENDED), ANY, ANY,
 		DO(REPORT_END), IF(SETTLED)},
 	/* No start: the guest may be paused for good, and its disks must stay as they are. */

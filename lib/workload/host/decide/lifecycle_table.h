@@ -53,23 +53,21 @@ enum blx__permission {
 
 /* What the unit does. */
 enum blx__unit_phase {
-	BLX__UNIT_IS_UNKNOWN,    /* systemd has not answered */
-	BLX__UNIT_IS_DOWN,       /* inactive or failed, and no end is left to report */
-	BLX__UNIT_IS_ENDED,      /* it ran, is still to run, and is down */
-	BLX__UNIT_IS_UNSYNCED,   /* down, is not to run, and its data lacks the last stamp */
-	BLX__UNIT_IS_PREPARING,  /* the host's start is in flight, and the unit is still down */
-	BLX__UNIT_IS_STARTING,   /* the host's start or restart is in flight, and it is not down */
-	BLX__UNIT_IS_STOPPING,   /* the host's stop or kill is in flight */
-	BLX__UNIT_IS_RUNNING,    /* up, and this process has started or bound it for this token */
-	BLX__UNIT_IS_FOUND,      /* up, but not so, as after a restart of the member */
-	BLX__UNIT_IS_NO_ADDRESS, /* running, but its floating address may be gone */
-	BLX__UNIT_IS_FAILING,    /* running, and its check has given up; never in maintenance */
-	BLX__UNIT_IS_UNHEALTHY,  /* likewise, and the record has that failure */
-	BLX__UNIT_IS_UNLOADABLE, /* found, without a usable unit file, after three failures */
-	BLX__UNIT_IS_STALE,      /* a copy of another template runs, or the stop of an earlier run
-				  * is not over */
-	BLX__UNIT_IS_HUNG,       /* shared, and stopping for too long: twice its stop timeout
-				  * and 5 s, but at least 3 min */
+	BLX__UNIT_IS_UNKNOWN,   /* systemd has not answered */
+	BLX__UNIT_IS_DOWN,      /* inactive or failed, and no end is left to report */
+	BLX__UNIT_IS_ENDED,     /* it ran, is still to run, and is down */
+	BLX__UNIT_IS_UNSYNCED,  /* down, is not to run, and its data lacks the last stamp */
+	BLX__UNIT_IS_PREPARING, /* the host's start is in flight, and the unit is still down */
+	BLX__UNIT_IS_STARTING,  /* the host's start or restart is in flight; the unit is not down */
+	BLX__UNIT_IS_STOPPING,  /* the host's stop or kill is in flight */
+	BLX__UNIT_IS_RUNNING,   /* up, and this process has started or bound it for this token */
+	BLX__UNIT_IS_FOUND,     /* up, but not so, as after a restart of the member */
+	BLX__UNIT_IS_NO_ADDRESS,   /* running, but its floating address may be gone */
+	BLX__UNIT_IS_FAILING,      /* running, and its check has given up; never in maintenance */
+	BLX__UNIT_IS_UNHEALTHY,    /* likewise, and the record has that failure */
+	BLX__UNIT_IS_UNLOADABLE,   /* found, without a usable unit file, after three failures */
+	BLX__UNIT_IS_STALE,        /* a copy of another template runs, or the stop of an earlier run
+				    * is not over */
 	BLX__UNIT_IS_RESTART_WAIT, /* crashed, and systemd waits for RestartSec= */
 	BLX__UNIT_IS_RESTART_LOST, /* systemd has dropped that restart, as a dependency has failed
 				    */
@@ -127,7 +125,6 @@ enum blx__action {
 	BLX__DO_BIND,           /* bind the running unit to the guard, and add its address */
 	BLX__DO_RESTART,        /* restart the unit; boot a VM whose guest does not run */
 	BLX__DO_STOP,           /* stop the unit; kill it if the last stop has failed */
-	BLX__DO_KILL,           /* kill the unit */
 	BLX__DO_REPORT_RUNNING, /* report Running, which also answers a restart */
 	BLX__DO_REPORT_STOPPED, /* report Stopped */
 	BLX__DO_REPORT_END,     /* report Stopped or Failed with the cause. It counts as a failure

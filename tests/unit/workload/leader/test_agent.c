@@ -324,19 +324,16 @@ Test(agent, a_shared_service_joins_the_stop_of_its_last_run_but_not_of_this_one)
 	then(0, 0);
 }
 
-Test(agent, a_shared_unit_that_hangs_in_a_restart_is_killed_after_three_minutes)
+Test(agent, the_slow_restart_of_a_shared_unit_is_left_to_its_own_timeout)
 {
 	given(BLX_UNIT_DEACTIVATING);
 	wish.shared = true;
 	wish.seen = BLX_SERVICE_RUNNING;
 	state.start.verb = BLX_UNIT_RESTART;
-	state.stopping_ns = NOW - 179 * S;
+	state.stopping_ns = NOW - 900 * S;
 	when_decided();
 	then(0, 0);
-	state.stopping_ns = NOW - 180 * S;
-	when_decided();
-	then(BLX_UNIT_KILL, 0);
-	wish.stop_ms = 100000;
+	state.start.verb = 0;
 	when_decided();
 	then(0, 0);
 }
