@@ -8,9 +8,11 @@ when host a is cut off
 when a client sets restart of web to 1
 when 14 s pass
 when host b is cut off
-when 9 s pass
-then web was started 1 times
+when no status of web arrives on a
+when the member of a restarts
 when host a is back
-when 10 s pass
+when 60 s pass
+then web was started 1 times
+when web is repaired on a
+then web was started 2 times within 5 s
 then web runs on a
-then web was started 2 times
