@@ -11,7 +11,7 @@
 
 #define DRAIN_MS 60000
 
-/* The interval of checks whether another member leads. */
+/* The interval of checks whether another member leads, and of tries to remove this one. */
 #define POLL_MS 50
 
 struct leave {
@@ -190,6 +190,24 @@ static int step_down(const struct leave *leave, blx_error *error)
 	return rv != 0 ? rv : wait_for_other_leader(leave, error);
 }
 
+/* Waits for another change, such as this member's own promotion just after its join. A new try gets
+ * at least half of the time, so that it ends with its cause and not with a bare timeout. */
+static int remove_member(const struct leave *leave, blx_error *error)
+{
+	uint32_t least_ms = left_ms(leave) / 2 + POLL_MS;
+
+	begin_step(leave, BLX_LEAVE_REMOVE);
+	for (;;) {
+		int rv = (leave->opts.force ? blx_member_force_remove : blx_member_remove)(
+			leave->client, leave->name, left_ms(leave), error);
+
+		if ((rv != BLX_ECHANGING && rv != BLX_EBUSY) || left_ms(leave) < least_ms) {
+			return rv;
+		}
+		(void)poll(NULL, 0, POLL_MS);
+	}
+}
+
 static int run_steps(struct leave *leave, const json_t *status, blx_error *error)
 {
 	int rv = 0;
@@ -203,12 +221,7 @@ static int run_steps(struct leave *leave, const json_t *status, blx_error *error
 		rv = rv != 0 || leave->drain == NULL ? rv : drain_node(leave, error);
 	}
 	rv = rv != 0 ? rv : step_down(leave, error);
-	if (rv != 0) {
-		return rv;
-	}
-	begin_step(leave, BLX_LEAVE_REMOVE);
-	return (leave->opts.force ? blx_member_force_remove : blx_member_remove)(
-		leave->client, leave->name, left_ms(leave), error);
+	return rv != 0 ? rv : remove_member(leave, error);
 }
 
 int blx__leave(blx_client *client, const blx_leave_opts *opts, const struct blx__drain_calls *drain,
