@@ -88,7 +88,7 @@ static void on_retry(struct blx__timer *timer)
 		.format = BLX__AGENTD_VERSION,
 		.features = BLX__AGENTD_AUDITS | BLX__AGENTD_GATES | BLX__AGENTD_LISTS |
 			    BLX__AGENTD_LACKS | BLX__AGENTD_LIMITS | BLX__AGENTD_RULES |
-			    BLX__AGENTD_COPIES,
+			    BLX__AGENTD_COPIES | BLX__AGENTD_HANGS,
 		.name = "member"};
 	struct blx__agentd_dial *dial = timer->data;
 	struct blx__dial to = {.address = dial->address, .hello = &hello};

@@ -64,6 +64,10 @@
 /* A bit of the hello of blixard-agentd: it knows BLX__AGENTD_HOLDER. */
 #define BLX__AGENTD_HOLDERS (UINT64_C(1) << 58)
 
+/* A bit of the member's hello: it knows BLX__SUB_HANGS. An earlier member would take a user's
+ * manager that hangs for an absent one, and its units for stopped. */
+#define BLX__AGENTD_HANGS (UINT64_C(1) << 60)
+
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.
  * Each side sends only its own kinds. */
 enum blx__agentd_kind {

@@ -31,6 +31,7 @@ struct blx__agentd_session {
 	bool has_limits;        /* the member has BLX__AGENTD_LIMITS */
 	bool has_copies;        /* the member has BLX__AGENTD_COPIES */
 	bool has_audits;        /* the member has BLX__AGENTD_AUDITS */
+	bool has_hangs;         /* the member has BLX__AGENTD_HANGS */
 	bool has_gates;         /* the member has BLX__AGENTD_GATES */
 	struct blx__units *units;
 	bool has_lists;                          /* the member has BLX__AGENTD_LISTS */
@@ -138,6 +139,9 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 {
 	struct item *item = watch->data;
 
+	if (!item->session->has_hangs && strcmp(status->sub, BLX__SUB_HANGS) == 0) {
+		return;
+	}
 	if (item->session->has_lacks && (watch->lacks != 0 || watch->lack_text[0] != '\0')) {
 		blx__agentd_put_lacking(&item->session->out, watch);
 		answer(item->session, BLX__AGENTD_LACKING, item->by_id.hash);
@@ -467,6 +471,7 @@ void blx__agentd_session_begin(
 	session->has_audits = (features & BLX__AGENTD_AUDITS) != 0;
 	session->has_copies = (features & BLX__AGENTD_COPIES) != 0;
 	session->has_gates = (features & BLX__AGENTD_GATES) != 0;
+	session->has_hangs = (features & BLX__AGENTD_HANGS) != 0;
 	session->has_lists = (features & BLX__AGENTD_LISTS) != 0;
 	session->has_limits = (features & BLX__AGENTD_LIMITS) != 0;
 	session->has_lacks = (features & BLX__AGENTD_LACKS) != 0;

@@ -8,6 +8,7 @@
 #include "support/test.h"
 #include "systemd/agentd/message.h"
 #include "systemd/agentd/server.h"
+#include "systemd/agentd/session.h"
 #include "systemd/agentd/units.h"
 #include "systemd/units/parts.h"
 
@@ -269,6 +270,18 @@ void __wrap_blx__conn_welcome(struct blx__conn *conn, const struct blx__hello *o
 	__real_blx__conn_welcome(conn, &hello);
 }
 
+static uint64_t member_lacks; /* likewise, an earlier member */
+
+void __real_blx__agentd_session_begin(
+	struct blx__agentd_session *session, struct blx__conn *conn, uint64_t features);
+void __wrap_blx__agentd_session_begin(
+	struct blx__agentd_session *session, struct blx__conn *conn, uint64_t features);
+void __wrap_blx__agentd_session_begin(
+	struct blx__agentd_session *session, struct blx__conn *conn, uint64_t features)
+{
+	__real_blx__agentd_session_begin(session, conn, features & ~member_lacks);
+}
+
 static void serve(void)
 {
 	struct blx__agentd_opts opts = {
@@ -325,6 +338,38 @@ Test(agentd, the_state_of_a_unit_reaches_the_member, .init = begin, .fini = end)
 	pipe_net_run(&net);
 
 	cr_assert_null(host.watches[0]);
+}
+
+/* Returns the state that the member has of a running unit, after its manager has begun to hang. */
+static int state_after_a_hang(void)
+{
+	blx_unit_status status = {
+		.size = sizeof status, .active = BLX_UNIT_LOST, .sub = BLX__SUB_HANGS};
+
+	cr_assert_eq(watch_unit("web.service"), 0);
+	pipe_net_run(&net);
+	host_tells(BLX_UNIT_ACTIVE);
+	host.watches[0]->changed(host.watches[0], &status);
+	pipe_net_run(&net);
+	units->ops->unwatch(units, &watch);
+	return member.active;
+}
+
+Test(agentd, a_manager_that_hangs_is_reported, .init = begin, .fini = end)
+{
+	cr_assert_eq(state_after_a_hang(), BLX_UNIT_LOST);
+}
+
+static void begin_without_hangs(void)
+{
+	member_lacks = BLX__AGENTD_HANGS;
+	begin();
+	member_lacks = 0;
+}
+
+Test(agentd, an_earlier_member_is_not_told_of_a_hang, .init = begin_without_hangs, .fini = end)
+{
+	cr_assert_eq(state_after_a_hang(), BLX_UNIT_ACTIVE);
 }
 
 Test(agentd, a_unit_that_the_host_does_not_allow_is_refused, .init = begin, .fini = end)
