@@ -61,7 +61,7 @@ foreach name : [
     'data-lapsed', 'data-maintenance', 'data-namesake', 'data-namesake-blank', 'data-unlisted',
     'region-data',
     'service', 'shutdown', 'shutdown-pinned', 'stale-status',
-    'vm', 'vm-check', 'vm-order', 'vm-copies', 'vm-rollout', 'vm-new-runner',
+    'vm', 'vm-check', 'vm-order', 'vm-copies', 'vm-copy-reason', 'vm-rollout', 'vm-new-runner',
     'vm-reservation', 'vm-disks', 'vm-forged',
     'vm-late-start', 'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again',
     'vm-live-lost', 'vm-paused', 'vm-live-impossible',

@@ -349,7 +349,12 @@ static void assert_step(struct blx__hand *hand, const char *name, const struct b
 	} else if (blx__scene_read(hand->scene, BLX_RECORD_SERVICE, name, before, &stored) == 0) {
 		if (stored == revision) {
 			blx__service_assert_step(revision != 0 ? before : NULL, after);
-			POST(revision == 0 || blx__leader_foreign_field(before, after) == NULL);
+		}
+		/* No assertion: a client may have written any record, and each leader would abort.
+		 */
+		if (stored == revision && revision != 0 &&
+			blx__leader_foreign_field(before, after) != NULL) {
+			blx__hand_note(hand, BLX_EPERM);
 		}
 		blx__free(before->extra);
 	}

@@ -88,6 +88,9 @@ static const char nowhere[BLX_NAME_SIZE];
 static int begin_start(struct step *step)
 {
 	struct blx__vm *vm = &step->vm;
+	/* Only if a client has removed the reason for which a copy waits. Its host explains it
+	 * then. */
+	bool has_owner = step->service.owner[0] != '\0';
 	struct blx__why why;
 	int rv = blx__claims_allocate(step->hand.scene, &step->taken, vm, &why);
 
@@ -98,10 +101,10 @@ static int begin_start(struct step *step)
 		blx__claims_rely_on_pools(&step->hand, vm);
 		blx__claims_undo(vm);
 		step->waits = blx__vm_is_copy(vm);
-		if (step->waits) {
-			(void)blx__service_explain(&step->service, why.reason, why.text);
-		} else {
+		if (!step->waits) {
 			vm->wanted = BLX_SERVICE_STOPPED;
+		} else if (!has_owner) {
+			(void)blx__service_explain(&step->service, why.reason, why.text);
 		}
 		explain(vm, why.reason, why.text);
 		set_state(step, step->waits ? BLX_VM_STARTING : BLX_VM_FAILED, nowhere);
@@ -112,6 +115,9 @@ static int begin_start(struct step *step)
 	set_state(step, BLX_VM_STARTING, nowhere);
 	memcpy(step->service.prefer, vm->prefer, sizeof vm->prefer);
 	memset(vm->prefer, 0, sizeof vm->prefer);
+	if (has_owner) {
+		return rv;
+	}
 	step->service.restart = vm->restart; /* that of a removed VM may be greater */
 	step->service.restarted = vm->restart;
 	blx__service_forgive(&step->service);
