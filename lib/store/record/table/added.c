@@ -232,29 +232,37 @@ int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_
 	return nomem ? blx__error_set(error, BLX_ENOMEM, "a record: out of memory") : rv;
 }
 
+static bool is_later(const struct blx__field *field, uint32_t version)
+{
+	return field->is_added && field->since > version;
+}
+
 /* Returns 0, or -1 if out of memory. */
-static int copy_added(const struct blx__record *record, const json_t *from, json_t *to)
+static int copy_added(
+	const struct blx__record *record, uint32_t version, const json_t *from, json_t *to)
 {
 	size_t i;
 	int rv = 0;
 
 	for (i = 0; rv == 0 && i < record->count; i++) {
 		const struct blx__field *field = &record->fields[i];
-		json_t *value = field->is_added ? json_object_get(from, field->name) : NULL;
+		json_t *value =
+			is_later(field, version) ? json_object_get(from, field->name) : NULL;
 
 		rv = value != NULL ? json_object_set(to, field->name, value) : 0;
 	}
 	return rv;
 }
 
-int blx__added_keep(const struct blx__record *record, const struct blx__item *item, void *decoded)
+int blx__added_keep(const struct blx__record *record, const struct blx__item *item,
+	uint32_t version, void *decoded)
 {
 	char **extra = (char **)((char *)decoded + record->extra_at);
 	json_t *root = blx__json_loadb(blx__item_value(item), item->value_len, 0);
 	json_t *unknown = *extra != NULL ? blx__json_loads(*extra, 0) : json_object();
 	char *text = NULL;
 
-	if (root != NULL && unknown != NULL && copy_added(record, root, unknown) == 0) {
+	if (root != NULL && unknown != NULL && copy_added(record, version, root, unknown) == 0) {
 		text = blx__json_text(unknown, JSON_COMPACT | JSON_SORT_KEYS);
 	}
 	json_decref(root);
@@ -265,7 +273,8 @@ int blx__added_keep(const struct blx__record *record, const struct blx__item *it
 	blx__free(*extra);
 	*extra = text;
 	for (size_t i = 0; i < record->count; i++) { /* encoding would drop the defaults in it */
-		if (record->fields[i].type == BLX__FIELD_OBJECT) {
+		if (record->fields[i].type == BLX__FIELD_OBJECT &&
+			is_later(&record->fields[i], version)) {
 			memset((char *)decoded + record->fields[i].at, 0, record->fields[i].size);
 		}
 	}

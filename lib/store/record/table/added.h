@@ -24,9 +24,10 @@ struct blx__record;
  * and a change of a deployment or a job. Passes other lines. BLX_EVERSION, BLX_ENOMEM. */
 int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_error *error);
 
-/* Lets a record that was decoded from the item be encoded with the added fields that the item has,
- * even with their defaults. An earlier member takes the omission of one for a change. BLX_ENOMEM.
- */
-int blx__added_keep(const struct blx__record *record, const struct blx__item *item, void *decoded);
+/* Lets a record that was decoded from the item be encoded with the item's fields that the cluster
+ * version lacks, even with their defaults. An earlier member takes the omission of one for a
+ * change. BLX_ENOMEM. */
+int blx__added_keep(const struct blx__record *record, const struct blx__item *item,
+	uint32_t version, void *decoded);
 
 #endif

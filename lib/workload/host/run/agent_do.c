@@ -270,13 +270,15 @@ static struct blx__service *read_for_report(
 {
 	const struct blx__record *record = blx__record_of(BLX_RECORD_SERVICE);
 	struct blx__service *service = blx__agent_read(entry, tree);
+	uint32_t version = (uint32_t)blx__setting_of(tree, BLX__SETTING_VERSION);
 	struct blx__key key;
 
-	if (service == NULL || has_host_reports(tree)) {
+	if (service == NULL || version >= BLX__FORMAT) {
 		return service;
 	}
 	if (blx__key_child(record->what, record->dir, entry->service, &key, NULL) != 0 ||
-		blx__added_keep(record, blx__tree_get(tree, key.bytes, key.len), service) != 0) {
+		blx__added_keep(
+			record, blx__tree_get(tree, key.bytes, key.len), version, service) != 0) {
 		blx__free(service->extra);
 		blx__free(service);
 		return NULL;

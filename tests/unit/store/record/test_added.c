@@ -113,12 +113,33 @@ Test(added, an_added_field_with_its_default_is_written_back, .init = begin, .fin
 	cr_assert_eq(
 		blx__record_decode(record, blx__item_value(item), item->value_len, &service, NULL),
 		0);
-	cr_assert_eq(blx__added_keep(record, item, &service), 0);
+	cr_assert_eq(blx__added_keep(record, item, 3, &service), 0);
 	text = blx__record_encode(record, &service, NULL);
 	cr_assert_not_null(strstr(text, "\"gate_digest\":0"));
 	cr_assert_not_null(strstr(text, "\"other\":1"));
 	cr_assert_null(strstr(text, "failures"));
 	cr_assert_null(strstr(text, "started_with"));
+	blx__free(text);
+	blx__free(service.extra);
+}
+
+Test(added, only_what_the_version_lacks_is_written_back, .init = begin, .fini = end)
+{
+	static struct blx__service service;
+	const struct blx__record *record = blx__record_of(BLX_RECORD_SERVICE);
+	const struct blx__item *item = put("/:services/web",
+		"{\"gate_digest\":0,\"killed\":false,\"start_request\":0,\"outcomes\":[]}");
+	char *text;
+
+	cr_assert_eq(
+		blx__record_decode(record, blx__item_value(item), item->value_len, &service, NULL),
+		0);
+	cr_assert_eq(blx__added_keep(record, item, 5, &service), 0);
+	text = blx__record_encode(record, &service, NULL);
+	cr_assert_not_null(strstr(text, "\"killed\":false"));
+	cr_assert_not_null(strstr(text, "\"start_request\":0"));
+	cr_assert_not_null(strstr(text, "\"outcomes\":[]"));
+	cr_assert_null(strstr(text, "gate_digest"));
 	blx__free(text);
 	blx__free(service.extra);
 }
