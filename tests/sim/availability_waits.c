@@ -96,24 +96,19 @@ enum sim_cause sim_cause_of_claim(
 	return host != NULL ? sim_cause_of(judge, host, claim->unit) : SIM_CAUSE_EXIT;
 }
 
-/* The record of a service that no other host fits still says Ready when its host has failed. */
-static bool is_gone(const struct sim_availability *judge, const struct blx__service *service)
-{
-	const struct sim_member *host = sim_host_named(judge->cluster, service->owner);
-	int unit = judge->cluster->copies.kind->number(service->unit);
-
-	return host != NULL && unit >= 0 && !sim_member_is_up(host) &&
-	       !host->manager.list[unit].has_process;
-}
-
+/* A dependency is ready if clients are told so. Its own record may say Running long after its node
+ * has failed. The other rules judge whether that verdict is true, and whether it recovers. */
 static bool awaits_dependency(const struct sim_availability *judge, const struct sim_claim *claim)
 {
 	static struct blx__service first;
+	static struct blx__host node;
 	const struct blx__service *service = claim->service;
 
 	return service->after_count > 0 &&
 	       (!sim_availability_read(judge, BLX_RECORD_SERVICE, service->after[0], &first) ||
-		       !blx__service_is_ready(&first) || is_gone(judge, &first));
+		       !blx__service_is_ready(&first) ||
+		       !sim_availability_read(judge, BLX_RECORD_HOST, first.owner, &node) ||
+		       blx__service_verdict(&first, &node, 0, NULL) != BLX_VERDICT_READY);
 }
 
 static bool shares_address(const struct sim_availability *judge, const struct sim_claim *claim)
