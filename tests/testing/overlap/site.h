@@ -13,8 +13,8 @@
 
 #define SITE_NODES   3
 #define SITE_TICK_MS 10
-#define SITE_WAIT_MS 40000 /* After an abort or the loss of its target, a drain pauses for 30 s.   \
-			    */
+/* After an abort or the loss of its target, a drain pauses for 30 s. */
+#define SITE_WAIT_MS 40000
 
 /* Which runs to count. A zero matches all. */
 struct site_filter {
