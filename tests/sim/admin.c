@@ -136,9 +136,10 @@ static void seed_of(const struct sim_member *target, uint8_t ret_seed[BLX__SEED_
 /* A join that is repeated may find its earlier token. */
 static uint64_t token_revision(const struct sim_admin_call *call)
 {
+	int scenario = call->via->cluster->plan->scenario;
 	struct blx__token token;
 
-	return call->via->cluster->plan->scenario == SIM_SCENARIO_REUSE
+	return scenario == SIM_SCENARIO_REUSE || scenario == SIM_SCENARIO_RESTORE
 		       ? sim_record_read(call->via, BLX_RECORD_TOKEN, call->target->name, &token)
 		       : 0;
 }
