@@ -58,6 +58,12 @@ void blx__group_hear_leader(struct blx__group *group, uint64_t commit)
 	blx__contact_note(group, mark.at_ns);
 }
 
+/* Never 0, which would say that there is no gap. */
+static uint64_t earlier_by(uint64_t at_ns, uint64_t absent_ns)
+{
+	return at_ns > absent_ns ? at_ns - absent_ns : 1;
+}
+
 void blx__contact_confirm(struct blx__group *group, uint64_t current_ns)
 {
 	struct blx__contact *contact = &group->contact;
@@ -67,46 +73,54 @@ void blx__contact_confirm(struct blx__group *group, uint64_t current_ns)
 		atomic_store(&contact->broken_ns, 0);
 		contact->absent_ns = 0;
 		group->reads.is_round_due = false;
-	} else if (broken_ns != 0 && current_ns > broken_ns) {
-		atomic_store(&contact->broken_ns, current_ns); /* a further gap has followed */
+	} else if (broken_ns != 0 && earlier_by(current_ns, contact->absent_ns) > broken_ns) {
+		/* A further gap has followed. */
+		atomic_store(&contact->broken_ns, earlier_by(current_ns, contact->absent_ns));
 	}
 }
 
-/* Returns how long the host was suspended since the last tick, if that is a gap. */
-static uint64_t new_absence_ns(const struct blx__group *system, uint64_t suspended_ns)
+/* Returns how long the host was suspended since the group's last tick, if that is a gap. */
+static uint64_t new_absence_ns(const struct blx__group *group, uint64_t suspended_ns)
 {
-	const struct blx__contact *contact = &system->contact;
+	const struct blx__contact *contact = &group->contact;
 
-	return contact->ticked_ns != 0 &&
-			       suspended_ns > contact->suspended_ns + pause_max_ns(system)
+	return contact->ticked_ns != 0 && suspended_ns > contact->suspended_ns + pause_max_ns(group)
 		       ? suspended_ns - contact->suspended_ns
 		       : 0;
 }
 
-static void note_absence(struct blx__group *system)
+/* Only the system group reads the clock of suspensions. It ticks before the others. */
+static void note_absence(struct blx__group *group)
 {
-	struct blx__contact *contact = &system->contact;
-	uint64_t suspended_ns = blx__suspended_ns(system->info.env);
-	uint64_t absent_ns = new_absence_ns(system, suspended_ns);
-	uint64_t heard_ns = atomic_load(&system->heard_ns);
-	uint64_t now_ns = blx__group_now_ns(system);
+	const struct blx__group *system = group->info.system;
+	struct blx__contact *contact = &group->contact;
+	uint64_t suspended_ns =
+		system != NULL ? system->contact.suspended_ns : blx__suspended_ns(group->info.env);
+	uint64_t absent_ns = new_absence_ns(group, suspended_ns);
+	uint64_t heard_ns = atomic_load(&group->heard_ns);
+	uint64_t now_ns = system != NULL ? system->contact.ticked_ns : blx__group_now_ns(group);
 
 	if (absent_ns != 0 && heard_ns != 0) {
-		open_gap(system, heard_ns, now_ns);
+		open_gap(group, heard_ns, now_ns);
 		contact->absent_ns += absent_ns;
+		atomic_store(&contact->broken_ns,
+			earlier_by(atomic_load(&contact->broken_ns), absent_ns));
 	}
-	if (absent_ns != 0 || is_gap(system, contact->ticked_ns, now_ns)) {
+	if (system == NULL && (absent_ns != 0 || is_gap(group, contact->ticked_ns, now_ns))) {
 		contact->woke_ns = now_ns;
 	}
 	contact->suspended_ns = suspended_ns;
 	contact->ticked_ns = now_ns;
 }
 
+uint64_t blx__contact_woke_ns(const struct blx__group *system)
+{
+	return system->contact.woke_ns;
+}
+
 void blx__contact_tick(struct blx__group *group)
 {
-	if (group->info.system == NULL) {
-		note_absence(group);
-	}
+	note_absence(group);
 	if (blx__group_is_leader(group) && blx__group_has_contact(group)) {
 		/* If this leader is deposed, its replica counts as current up to now. */
 		blx__contact_note(group, blx__group_now_ns(group));
@@ -137,10 +151,8 @@ struct blx__currency blx__group_currency(struct blx__group *group)
 		currency.age_ms = unnoticed_ms(group);
 	}
 	if (currency.age_ms != UINT64_MAX && group->info.system == NULL) {
-		uint64_t absent_ns = group->contact.absent_ns +
-				     new_absence_ns(group, blx__suspended_ns(group->info.env));
-
-		currency.age_ms += absent_ns / BLX__NS_PER_MS;
+		currency.age_ms +=
+			new_absence_ns(group, blx__suspended_ns(group->info.env)) / BLX__NS_PER_MS;
 	}
 	return currency;
 }

@@ -21,13 +21,13 @@ struct blx__group;
 
 /* Zeroed: the contact has no gap. */
 struct blx__contact {
-	/* ANY THREAD: the last contact before the first gap that no round has closed; 0: none. */
+	/* ANY THREAD: the last contact before the first gap that no round has closed, less
+	 * absent_ns. 0: none. */
 	_Atomic uint64_t broken_ns;
 	uint64_t resumed_ns; /* the end of the last gap */
 
-	/* Only of the system group. */
 	uint64_t ticked_ns;    /* 0: not yet */
-	uint64_t woke_ns;      /* the end of the member's last pause or suspension */
+	uint64_t woke_ns;      /* only of the system group */
 	uint64_t suspended_ns; /* for how long the host was suspended in all, by the last tick */
 	uint64_t absent_ns;    /* the part of it that belongs to the open gap */
 };
@@ -39,6 +39,9 @@ void blx__contact_note(struct blx__group *group, uint64_t now_ns);
 void blx__contact_confirm(struct blx__group *group, uint64_t current_ns);
 
 void blx__contact_tick(struct blx__group *group);
+
+/* Returns the end of the member's last pause or suspension; 0: it had none. */
+uint64_t blx__contact_woke_ns(const struct blx__group *system);
 
 struct blx__currency blx__group_currency(struct blx__group *group);
 

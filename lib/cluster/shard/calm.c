@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/shard/calm.h"
 
+#include "cluster/group/contact.h"
 #include "cluster/group/quiet.h"
 #include "cluster/group/sleep.h"
 #include "cluster/shard/beat.h"
@@ -53,7 +54,10 @@ bool blx__calm_skips_tick(struct blx__shards *shards)
 	const struct blx__group *system = shards->system;
 	uint64_t now = blx__group_now_ns(system);
 
+	/* After a pause each replica must confirm that it is current, and needs its ticks for that.
+	 */
 	if (blx__beat_note_overdue(shards) || shards->is_stirred ||
+		blx__contact_woke_ns(system) > shards->stirred_ns ||
 		!blx__quiet_is_since(system, shards->stirred_ns) || !still_sleep(shards)) {
 		shards->is_stirred = false;
 		shards->stirred_ns = now;
