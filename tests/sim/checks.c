@@ -263,6 +263,7 @@ void sim_checks_leads(
 	}
 	if (log->leaders[term] == 0) {
 		log->leaders[term] = member + 1;
+		log->elected_ns = checks->world->now_ns;
 		checks->terms++;
 		sim_world_mix(checks->world, term, member);
 		if (group == BLX__SYSTEM_GROUP) { /* the library logs the others */

@@ -50,6 +50,7 @@ struct sim_log {
 	uint64_t last_index;
 	unsigned *leaders; /* owned; by term: member + 1 */
 	size_t leaders_size;
+	uint64_t elected_ns; /* when the last new leader was seen */
 	/* By member: the most that it has applied an entry after the first. A judge resets it. */
 	uint64_t lags_ns[SIM_HOSTS_MAX];
 };

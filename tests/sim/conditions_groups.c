@@ -128,6 +128,10 @@ static void quorum_update(struct sim_conditions *conditions, unsigned group)
 		quorum->last_index != cluster->checks.logs[group].last_index) {
 		quorum->possible_ns = now_of(conditions);
 	}
+	/* A leader may come and go between two updates. */
+	if (cluster->checks.logs[group].elected_ns > quorum->possible_ns) {
+		quorum->possible_ns = cluster->checks.logs[group].elected_ns;
+	}
 	quorum->last_index = cluster->checks.logs[group].last_index;
 	if (own.is == SIM_HOST_SOUND && 2 * votes.sound > votes.all) {
 		quorum->leader = leader;
