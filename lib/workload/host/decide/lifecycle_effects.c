@@ -86,9 +86,18 @@ static void report_end(const struct blx__poll *poll, struct blx__agent_step *ste
 static void report_error(const struct blx__poll *poll, struct blx__agent_step *step)
 {
 	bool lacks_data = poll->view->has_data && poll->failed->code == BLX__DATA_REFUSED;
+	const char *cause = poll->failed->message;
+	char text[BLX__DETAIL_MAX];
 
+	/* Without its user the gate cannot run, and an unloaded unit does not say why. */
+	if (poll->failed->code == BLX_ESKIPPED && poll->view->unfit != NULL) {
+		(void)snprintf(
+			text, sizeof text, "did not start, and its host %.220s", poll->view->unfit);
+		blx__text_cut_whole(text);
+		cause = text;
+	}
 	report(step, BLX_SERVICE_FAILED, lacks_data ? BLX_REASON_NO_DATA : BLX_REASON_START_FAILED,
-		poll->failed->message);
+		cause);
 	step->is_failure = !lacks_data;
 	step->was_restarted = true;
 }
