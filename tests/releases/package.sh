@@ -5,17 +5,19 @@
 # One package with the programs and libraries of a build. debhelper writes its maintainer scripts, by
 # the rules in SOURCE/debian.
 package_make() { # NAME VERSION SOURCE BUILD
-	local top=$dir/package-$1 file library
+	local top=$dir/package-$1 file library http
 	local root=$top/debian/blixard
 	mkdir "$top"
 	cp -r "$3/debian" "$top/"
+	# The real package depends on it. The library loads it on demand, so ldd does not name it.
+	http=$(PATH=$PATH:/sbin ldconfig -p | awk '$1 == "libmicrohttpd.so.12" && !seen++ { print $NF }')
 	for file in "$4"/{cli,daemons/*}/blixard{,-guard,-agentd,-helper}; do
 		[ -e "$file" ] || continue
 		case $file in
 		*/blixard | */blixard-guard) install -D -t "$root/usr/bin" "$file" ;;
 		*) install -CD -t "$root/usr/sbin" "$file" ;;
 		esac
-		for library in $(ldd "$file" | awk '$2 == "=>" { print $3 }'); do
+		for library in $http $(ldd "$file" ${http:+"$http"} | awk '$2 == "=>" { print $3 }'); do
 			[ -e "$debian$library" ] || [ -e "$root/usr/lib/${library##*/}" ] || install -D -t "$root/usr/lib" "$library"
 		done
 	done
