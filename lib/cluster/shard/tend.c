@@ -325,6 +325,22 @@ static bool may_follow_map(const struct blx__replica *replica)
 	       shards->map->version >= blx__group_inside(replica->group).holdings->map_floor;
 }
 
+/* A full member's replica of group 0 stands still, so it learns of no new map, and not that its
+ * services must move. No write to their group would then make it hand over. */
+static bool give_way_if_full(struct blx__replica *replica)
+{
+	struct blx__group *group = replica->group;
+	char names[256];
+	uint64_t id;
+
+	if (!blx__disk_is_full(group, blx__group_own_id(group)) ||
+		blx__disk_majority_is_full(group, names, sizeof names)) {
+		return false;
+	}
+	id = blx__changes_best_voter(group, blx__disk_is_full);
+	return id != 0 && transfer(replica, id);
+}
+
 void blx__tend_tick(struct blx__replica *replica)
 {
 	struct blx__group *group = replica->group;
@@ -333,7 +349,8 @@ void blx__tend_tick(struct blx__replica *replica)
 	unsigned i;
 
 	blx__commit_marks_tick(&replica->tend.marks, group);
-	if (!blx__changes_may_start(group) || !may_follow_map(replica)) {
+	if (!blx__changes_may_start(group) || give_way_if_full(replica) ||
+		!may_follow_map(replica)) {
 		return;
 	}
 	planned = &replica->shards->map->groups[replica->number];

@@ -3,7 +3,6 @@
 #include "cluster/group/io/disk.h"
 
 #include "cluster/group/impl.h"
-#include "cluster/group/sleep.h"
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "core/base/time.h"
@@ -279,20 +278,6 @@ int blx__disk_refusal(struct blx__group *group, const struct blx__request *reque
 	return rv != BLX_ENOSPC && disk->is_holding && !is_upkeep(request) ? BLX_EUNAVAILABLE : rv;
 }
 
-/* A full member's replica of group 0 stands still, so it does not learn that its services must
- * move. No write to their group would then make it hand over. */
-static void leave_shard_group(struct blx__disk *disk)
-{
-	struct blx__group *group = disk->group;
-	char names[256];
-
-	if (disk->full && group->info.system != NULL && blx__group_is_leader(group) &&
-		!blx__disk_majority_is_full(group, names, sizeof names)) {
-		blx__group_wake(group);
-		(void)blx__disk_hands_over(disk);
-	}
-}
-
 /* libraft takes a snapshot only after it has applied an entry. If one entry has not helped, a
  * second would only take the space of a vote. */
 void blx__disk_leader_tick(struct blx__disk *disk)
@@ -306,5 +291,4 @@ void blx__disk_leader_tick(struct blx__disk *disk)
 	}
 	disk->wants_entry = false;
 	disk->is_holding = false;
-	leave_shard_group(disk);
 }
