@@ -142,6 +142,53 @@ BLX_API void blx_copy_disks_opts_init(blx_copy_disks_opts *opts);
 BLX_API int blx_vm_copy_disks(blx_client *client, const char *name, const char *node,
 	const blx_copy_disks_opts *opts, blx_error *error);
 
+/* ---- programs ---- */
+
+/*
+ * Computes the SHA-256 and the size of the package that is made of a path, by which a definition
+ * names its program. An archive is its own package: a file whose name ends in .tar, .tar.gz, .tgz,
+ * .tar.xz, .txz, .tar.bz2, .tbz2, .tar.zst or .zip. A directory, or another file, is packed so
+ * that only names, contents, links and the owner's right to execute count. A single file becomes
+ * executable. *ret_sha256 has 64 hex digits; free it with blx_free().
+ *
+ * BLX_ENOENT: there is no such path. BLX_EINVAL: the directory has a device, a socket, a pipe or a
+ * link that leaves it. BLX_ETOOBIG: it exceeds a limit of programs.
+ */
+BLX_API int blx_program_digest(
+	const char *path, char **ret_sha256, uint64_t *ret_size, blx_error *error);
+
+/* Reports that the node has done of the size bytes of the package. */
+typedef void (*blx_upload_cb)(uint64_t done, uint64_t size, void *data);
+
+typedef struct blx_upload_opts {
+	size_t size;
+	const char *sha256;     /* as blx_program_digest() gave it; NULL: the call computes it */
+	uint32_t timeout_ms;    /* for each step; 0: 60000 */
+	blx_upload_cb progress; /* called on the calling thread; may be NULL */
+	void *data;
+} blx_upload_opts;
+
+#define BLX_UPLOAD_OPTS_INIT                                                                       \
+	{                                                                                          \
+		sizeof(blx_upload_opts), NULL, 0, NULL, NULL                                       \
+	}
+BLX_API void blx_upload_opts_init(blx_upload_opts *opts);
+
+/*
+ * Sends the package of a path to one node, and waits until the node has verified and unpacked it.
+ * Other nodes fetch it from there once a definition names it. Until then the node keeps it for an
+ * hour. Sends nothing that the node has already, so call it again after a failure.
+ *
+ * name is the service, deployment or job that will run the program, and need not exist yet. The
+ * call needs the right "svc" at /:services/NAME, /:deployments/NAME or /:jobs/NAME.
+ *
+ * Errors of blx_program_digest(). BLX_EPERM also: the host's list allows no delivered programs.
+ * BLX_ECORRUPT: the package has another checksum. BLX_EINVAL also: the node refuses the archive.
+ * BLX_ENOSPC: the node lacks disk space.
+ */
+BLX_API int blx_program_upload(blx_client *client, const char *name, const char *node,
+	const char *path, const blx_upload_opts *opts, blx_error *error);
+
 #ifdef __cplusplus
 }
 #endif

@@ -83,6 +83,9 @@ const struct blx__drain_calls *blx__node_drain_calls(struct blx__node *node);
 /* Returns the system group, which has the records of nodes. */
 struct blx__group *blx__node_group(struct blx__node *node);
 
+/* Returns a number that grows when an upload of a program to this member has ended. */
+uint64_t blx__node_uploads(const struct blx__node *node);
+
 /* Returns the path of blixard-helper's socket for VMs. NULL: the options name none. */
 const char *blx__node_vm_socket(const struct blx__node *node);
 

@@ -34,6 +34,7 @@ struct blx__channels {
 	char *vm_socket;
 	char *logs_socket;
 	struct blx__list all;
+	uint64_t uploads;          /* channels that have ended, and may have brought a program */
 	uint64_t checked_revision; /* of the replica, when all channels were last checked */
 };
 

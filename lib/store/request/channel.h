@@ -9,6 +9,7 @@
 
 #include "core/base/buf.h"
 #include "core/base/error.h"
+#include "core/base/program_dir.h"
 
 #include <blixard/record.h>
 #include <stdbool.h>
@@ -37,9 +38,11 @@ enum blx__channel_kind {
 	BLX__CHANNEL_VM_LOGS = 2,      /* likewise */
 	BLX__CHANNEL_INSPECT = 3,
 	BLX__CHANNEL_CONSOLE = 4,
-	BLX__CHANNEL_BALLOON = 5,   /* amount: MiB */
-	BLX__CHANNEL_DISK_READ = 6, /* number: index in the record's disks */
-	BLX__CHANNEL_DISK_WRITE = 7 /* number: likewise; amount: size of the image */
+	BLX__CHANNEL_BALLOON = 5,       /* amount: MiB */
+	BLX__CHANNEL_DISK_READ = 6,     /* number: index in the record's disks */
+	BLX__CHANNEL_DISK_WRITE = 7,    /* number: likewise; amount: size of the image */
+	BLX__CHANNEL_PROGRAM_READ = 9,  /* amount: offset in the package */
+	BLX__CHANNEL_PROGRAM_WRITE = 10 /* amount: size of the package */
 };
 
 enum blx__channel_flags {
@@ -54,7 +57,8 @@ struct blx__channel_spec {
 	uint8_t flags; /* enum blx__channel_flags */
 	char name[BLX_NAME_SIZE];
 	uint32_t number;
-	uint64_t amount; /* at most INT64_MAX */
+	uint64_t amount;               /* at most INT64_MAX */
+	char digest[BLX__DIGEST_SIZE]; /* of a program; empty for other kinds */
 };
 
 struct blx__channel_ask {

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The delivered programs of this host, as a table. The agent says which programs the host must
+ * have, and reads their states. The store fetches what is missing, retries after a failure, and
+ * removes the rest. In production blixard-helper does the work. Tests have fakes. Loop thread only.
+ *
+ *   UNKNOWN --> PRESENT <------------+
+ *      |                             |
+ *      +------> ABSENT <--> FETCHING +--> FAILED --> FETCHING, after a pause
+ */
+#ifndef BLX_HOST_PROGRAM_STORE_H
+#define BLX_HOST_PROGRAM_STORE_H
+
+#include "core/base/program_dir.h"
+
+#include <stddef.h>
+#include <stdint.h>
+
+#define BLX__PROGRAM_CAUSE_SIZE 256
+
+struct blx__program_store;
+
+struct blx__program_want {
+	const char *digest;
+	uint64_t size;   /* of the package; 0: unknown */
+	const char *url; /* NULL or empty: none. It is tried after the nodes */
+	/* The other nodes that are known to have it, and are not known to be down. */
+	const char *const *nodes;
+	size_t nodes_count;
+	bool is_only_kept; /* it is not removed, but not fetched either */
+};
+
+enum blx__program_phase {
+	BLX__PROGRAM_UNKNOWN = 0, /* not wanted, or the disk has not been read yet */
+	BLX__PROGRAM_ABSENT,      /* waits for a source, an upload or its turn */
+	BLX__PROGRAM_FETCHING,
+	BLX__PROGRAM_PRESENT, /* verified and durable, in BLX__PROGRAM_DIR_FORMAT */
+	BLX__PROGRAM_FAILED   /* every source has failed; the store tries again */
+};
+
+struct blx__program_state {
+	enum blx__program_phase phase;
+	uint64_t done; /* FETCHING: bytes of the package */
+	uint64_t size; /* FETCHING and PRESENT; 0: unknown */
+	/* FAILED, and FETCHING after a failure: its cause, in printable ASCII. Otherwise empty. */
+	char cause[BLX__PROGRAM_CAUSE_SIZE];
+};
+
+struct blx__program_store_ops {
+	/* Replaces the set of wanted programs, and copies it. Earlier ones are fetched first, and a
+	 * digest may occur twice. The set must have the program of every unit that may run here.
+	 * The store removes nothing before the first call, so call it only with a replica that has
+	 * caught up. BLX_ENOMEM: the earlier set stays. */
+	int (*want)(struct blx__program_store *store, const struct blx__program_want *wants,
+		size_t count);
+	void (*state)(struct blx__program_store *store, const char *digest,
+		struct blx__program_state *ret_state);
+};
+
+struct blx__program_store {
+	const struct blx__program_store_ops *ops;
+	/* Set by the user of the table; may be NULL. Called when a phase or a cause has changed,
+	 * but not for progress alone, and never inside want(). */
+	void (*changed)(void *data);
+	void *data;
+};
+
+#endif
