@@ -4,9 +4,9 @@
  * have, and reads their states. The store fetches what is missing, retries after a failure, and
  * removes the rest. In production blixard-helper does the work. Tests have fakes. Loop thread only.
  *
- *   UNKNOWN --> PRESENT <------------+
- *      |                             |
- *      +------> ABSENT <--> FETCHING +--> FAILED --> FETCHING, after a pause
+ *   UNKNOWN --> ABSENT <--> FETCHING --> FAILED
+ *      |           |            |           |
+ *      +-----------+------------+-----------+--> PRESENT
  */
 #ifndef BLX_HOST_PROGRAM_STORE_H
 #define BLX_HOST_PROGRAM_STORE_H
@@ -24,7 +24,7 @@ struct blx__program_want {
 	const char *digest;
 	uint64_t size;   /* of the package; 0: unknown */
 	const char *url; /* NULL or empty: none. It is tried after the nodes */
-	/* The other nodes that are known to have it, and are not known to be down. */
+	/* The nodes that are known to have it. After the URL, the store asks all other members. */
 	const char *const *nodes;
 	size_t nodes_count;
 	bool is_only_kept; /* it is not removed, but not fetched either */
@@ -32,27 +32,27 @@ struct blx__program_want {
 
 enum blx__program_phase {
 	BLX__PROGRAM_UNKNOWN = 0, /* not wanted, or the disk has not been read yet */
-	BLX__PROGRAM_ABSENT,      /* waits for a source, an upload or its turn */
+	BLX__PROGRAM_ABSENT,      /* waits for its turn */
 	BLX__PROGRAM_FETCHING,
 	BLX__PROGRAM_PRESENT, /* verified and durable, in BLX__PROGRAM_DIR_FORMAT */
-	BLX__PROGRAM_FAILED   /* every source has failed; the store tries again */
+	BLX__PROGRAM_FAILED   /* every source has failed; stays while the store tries again */
 };
 
 struct blx__program_state {
 	enum blx__program_phase phase;
 	uint64_t done; /* FETCHING: bytes of the package */
 	uint64_t size; /* FETCHING and PRESENT; 0: unknown */
-	/* FAILED, and FETCHING after a failure: its cause, in printable ASCII. Otherwise empty. */
+	/* FAILED: its cause, in printable ASCII. Otherwise empty. */
 	char cause[BLX__PROGRAM_CAUSE_SIZE];
 };
 
 struct blx__program_store_ops {
 	/* Replaces the set of wanted programs, and copies it. Earlier ones are fetched first, and a
-	 * digest may occur twice. The set must have the program of every unit that may run here.
-	 * The store removes nothing before the first call, so call it only with a replica that has
-	 * caught up. BLX_ENOMEM: the earlier set stays. */
+	 * digest may occur twice. A new URL or node ends the pause after a failure. is_whole: no
+	 * other program is needed, and the store removes those after a grace period. BLX_ENOMEM:
+	 * the earlier set stays. */
 	int (*want)(struct blx__program_store *store, const struct blx__program_want *wants,
-		size_t count);
+		size_t count, bool is_whole);
 	void (*state)(struct blx__program_store *store, const char *digest,
 		struct blx__program_state *ret_state);
 };
