@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Jobs: a command or a unit that runs to its end, once or by a calendar. The cluster has one run of
- * a job at a time, and starts each run at most once. docs/operate/deployments.md has the behaviour.
+ * a job at a time, and starts each run at most once unless the job has retries.
+ * docs/operate/deployments.md has the behaviour.
  *
  * The definition of a job is a JSON object. It has any of the fields that blx_service_define()
  * takes, except that it can neither be shared nor have a driver, and these:
@@ -14,10 +15,13 @@
  *	missed     for due times that no leader has seen within a minute: "run" (default) for one
  *	           run, or "skip"
  *	history    how many ended runs are kept; 10, at most 50
+ *	retries    further attempts of a run that fails or is lost; 0, at most 100. The first waits
+ *	           1 s, and each next one twice as long, up to 2 min. Needs cluster version 6
  *	suspended  boolean: only blx_job_run() starts a run. Without it, a job stays as it is
  *
  * Each of these may also be a string as people type it (parse.h), such as "1h". A job without a
- * calendar runs when it is defined, and whenever a field of its service changes.
+ * calendar runs when it is defined, and whenever a field of its service changes, unless it takes
+ * arguments (blx_job_run_args()).
  *
  * A job is the record /:jobs/NAME and the service NAME, which only runs during a run. A change
  * needs the right "svc" at /:jobs/NAME, and cluster version 4; otherwise BLX_EVERSION. A definition
@@ -58,19 +62,31 @@ BLX_API int blx_txn_define_job(blx_txn *txn, const char *name, const char *defin
 	const blx_define_opts *job, const blx_define_opts *service, char **ret_change,
 	blx_error *error);
 
-/* Queues a run, also of a suspended job. It starts as soon as no other run is active. If a run is
- * queued already, that one counts. *ret_run is its number; ret_run may be NULL. */
+/* Queues a run, also of a suspended job. It starts as soon as no other run is active. If a run
+ * without arguments is queued already, that one counts. *ret_run is its number; ret_run may be
+ * NULL. BLX_EBUSY: 16 other runs are queued. */
 BLX_API int blx_job_run(blx_client *client, const char *name, uint32_t timeout_ms,
 	uint64_t *ret_run, blx_error *error);
 
-/* Waits until a run has ended; run 0: the latest one. Returns 0 if it has succeeded. BLX_EFAILED:
- * it has ended otherwise, and the message says how. BLX_ENOENT also: the history has no such run.
+/*
+ * Like blx_job_run(), with arguments that replace the word "${BLIXARD_ARGS}" in the job's command.
+ * args ends with NULL; NULL: none. A queued run with the same arguments counts. Whoever may read
+ * the job can read them. BLX_EINVAL: the command lacks that word, or an argument is not UTF-8.
+ * BLX_ETOOBIG: they take more than 1024 bytes with their NULs. BLX_EVERSION: the cluster version
+ * is below 6.
+ */
+BLX_API int blx_job_run_args(blx_client *client, const char *name, const char *const *args,
+	uint32_t timeout_ms, uint64_t *ret_run, blx_error *error);
+
+/* Waits until a run has ended, with its last attempt; run 0: the latest one. Returns 0 if it has
+ * succeeded. BLX_EFAILED: it has ended otherwise, and the message says how. BLX_ENOENT also: the
+ * history has no such run.
  */
 BLX_API int blx_job_wait(
 	blx_client *client, const char *name, uint64_t run, uint32_t timeout_ms, blx_error *error);
 
-/* Stops the active run and the queued one, if there are any. Does not wait for their end, and does
- * not suspend the job. */
+/* Stops the active run with its retries, and the queued runs, if there are any. Does not wait for
+ * their end, and does not suspend the job. */
 BLX_API int blx_job_stop(
 	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error);
 
@@ -85,7 +101,7 @@ BLX_API int blx_job_resume(
  * Describes a job as a JSON object; with name NULL, all jobs as a list of them. opts may be NULL.
  * Free *ret_json with blx_free(). Times are RFC 3339 strings, and empty for none.
  *
- *	name, calendar, timeout, overlap, missed, history, suspended
+ *	name, calendar, timeout, overlap, missed, history, retries, suspended
  *	next_at       the next due time
  *	succeeded_at  the end of the last run that has succeeded
  *	skipped, skipped_at
@@ -95,6 +111,9 @@ BLX_API int blx_job_resume(
  *	  state        "Queued", "Starting" or "Running"; after its end "Succeeded", "Failed",
  *	               "TimedOut", "Stopped", "Replaced" or "Lost"
  *	  cause        "Calendar", "Operator" or "Definition"
+ *	  args         a list of its arguments
+ *	  retried      how many attempts came before the current or last one
+ *	  retry_at     when that attempt is due, while the run waits for it in "Starting"
  *	  due_at, started_at, ended_at
  *	  node, token  where it has run, and its fencing token; empty and 0: nowhere
  *	  exit_status  of its process; null: it has none, as after a signal

@@ -74,7 +74,8 @@ enum blx_record_kind {
 	 *	                 exclusive service has while that runs; empty: none
 	 *	without_quorum   enum blx_without_quorum: "failover" (default) or "stay"; see stay.h
 	 *	maintenance      boolean: the cluster does nothing to it by itself
-	 *	ports            JSON: up to 8 ports of its host, such as {"http": 8080}
+	 *	ports            JSON: up to 8 ports of its host, such as {"http": 8080}. "auto"
+	 *	                 instead of a number lets the host assign one
 	 *	check            JSON: its health check; see below
 	 *	after            list: up to 8 services or deployments that must be ready before
 	 *	                 it starts
@@ -112,6 +113,7 @@ enum blx_record_kind {
 	 *	                 (see blx_service_verdict())
 	 *	loopback_only    boolean: its check passes on its host, but not at the address that
 	 *	                 discovery gives out
+	 *	assigned_ports   JSON: the numbers that its host has chosen for "auto" ports
 	 *	unreachable_ports
 	 *	                 list: the names of the ports at which it does not listen at that
 	 *	                 address. Discovery omits them

@@ -37,6 +37,8 @@ struct unit {
 	uint32_t stop_ms;     /* of its last gated watch, or exclusive start */
 	uint32_t limit_ms;    /* from a hold, until the next boot; 0: none */
 	enum cluster_fault fault;
+	char args[BLX__DETAIL_MAX]; /* of its process, each after a space */
+	uint16_t port; /* in the first variable BLIXARD_PORT_* of its process; 0: none */
 	char started_with[BLX__DETAIL_MAX]; /* program and stop timeout of its process */
 
 	/* Of a VM. */

@@ -85,6 +85,7 @@ struct sim_message {
 	uint64_t stop_ns;
 	uint64_t epoch;
 	uint64_t copy_digest;
+	uint16_t port;                   /* that the host has assigned; 0: none */
 	char address[BLX__IP_TEXT_SIZE]; /* floating; empty: none */
 	bool exclusive;
 	bool stays;
@@ -223,6 +224,7 @@ struct sim_unit {
 				  none */
 	bool must_stay;        /* its record says so (stayer.h) */
 	uint64_t copy_digest;  /* of the same, until a stop */
+	uint16_t port;         /* that the last start of a member has got assigned; 0: none */
 	bool is_shared;        /* the note of units/unit_found.c, from a start until a stop */
 	uint64_t given_epoch;  /* of the last start that a member has asked for */
 	uint64_t probe_failed_ns; /* when a probe last failed */

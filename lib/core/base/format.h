@@ -118,6 +118,12 @@
 /* The first version in which a member leaves every group before it leaves the cluster. */
 #define BLX__FORMAT_RETIRING 6
 
+/* The first version whose hosts assign ports: record/service/ports.h. */
+#define BLX__FORMAT_AUTO_PORTS 6
+
+/* The first version whose runs of jobs have arguments and retries: record/job/job.h. */
+#define BLX__FORMAT_RUN_ARGS 6
+
 /* The first version whose members report their links. */
 #define BLX__FORMAT_LINKS 6
 

@@ -18,6 +18,9 @@
 #define BLX__JOBS_DIR        ":jobs"
 #define BLX__JOB_HISTORY     10 /* ended runs that a job keeps by default */
 #define BLX__JOB_HISTORY_MAX 50
+#define BLX__JOB_QUEUE_MAX   16 /* queued runs, which differ in their arguments */
+#define BLX__JOB_RETRIES_MAX 100
+#define BLX__RUN_ARGS_SIZE   1024
 
 enum blx__run_state {
 	BLX__RUN_QUEUED = 0,
@@ -45,6 +48,11 @@ struct blx__run {
 	int64_t token;
 	int64_t exit_status; /* 0: it has succeeded, or has none */
 	char detail[BLX__DETAIL_MAX];
+	size_t args_count;
+	char args[BLX__RUN_ARGS_SIZE]; /* packed as in table/words.h; see job/args.h */
+	int64_t retried;               /* attempts before the current one */
+	int64_t retries_left;          /* attempts that may follow it */
+	int64_t retry_at;    /* when the current one is due; 0: its service was told to run */
 	bool has_just_ended; /* in the change that is being made; it is not stored */
 };
 
@@ -58,6 +66,7 @@ struct blx__job {
 	int overlap;
 	int missed;
 	int64_t history; /* 0: BLX__JOB_HISTORY */
+	int64_t retries; /* further attempts of a run that fails or is lost */
 	int suspended;
 
 	/* Each due time up to here has become a run, or was skipped. It never decreases. */
@@ -68,7 +77,7 @@ struct blx__job {
 	int64_t skipped; /* due times */
 	int64_t skipped_at;
 	size_t runs_count;
-	struct blx__run runs[BLX__JOB_HISTORY_MAX + 2]; /* oldest first */
+	struct blx__run runs[BLX__JOB_HISTORY_MAX + 1 + BLX__JOB_QUEUE_MAX]; /* oldest first */
 	char *extra;
 };
 
@@ -82,8 +91,9 @@ bool blx__jobs_are_allowed(const struct blx__tree *tree);
 /* Returns whether the key is /:jobs or below it. */
 bool blx__job_key_is(const uint8_t *key, size_t key_len);
 
-/* Returns whether at most one run is Starting or Running, at most one is Queued, and each "ending"
- * is an end other than success. The store refuses any other record. */
+/* Returns whether at most one run is Starting or Running, the Queued ones fit the queue and differ
+ * in their arguments, and each "ending" is an end other than success. The store refuses any other
+ * record. */
 bool blx__job_has_valid_runs(const struct blx__job *job);
 
 /* Returns whether all numbers of runs are used. Only a client can have written that. */
@@ -118,16 +128,22 @@ bool blx__job_is_failing(const struct blx__job *job);
 
 /* These return NULL if there is no such run. */
 struct blx__run *blx__job_active(struct blx__job *job); /* Starting or Running */
-struct blx__run *blx__job_queued(struct blx__job *job);
+struct blx__run *blx__job_queued(struct blx__job *job); /* the oldest such run */
+/* The queued run with the arguments of another; like NULL: without arguments. */
+struct blx__run *blx__job_queued_like(struct blx__job *job, const struct blx__run *like);
 
-/* Queues a run; none may be queued. Like blx__job_trim(), it invalidates pointers to runs. */
+bool blx__job_queue_is_full(const struct blx__job *job);
+
+/* Queues a run without arguments; the queue must not be full. Like blx__job_trim(), it invalidates
+ * pointers to runs. */
 struct blx__run *blx__job_queue(struct blx__job *job, int cause, int64_t due_at);
 
 /* Drops the oldest ended runs beyond the job's history, but neither the run for which it is
  * failing, nor a run that has just ended. */
 void blx__job_trim(struct blx__job *job);
 
-/* Asks for the end of a run, unless that was done before. A queued run ends at once. */
+/* Asks for the end of a run, unless that was done before. A queued run ends at once. Failed and
+ * Lost end only an attempt, and the other states cancel the retries. */
 void blx__run_stop(struct blx__run *run, int state, const char *detail, int64_t time_ns);
 
 #endif

@@ -65,6 +65,27 @@ json_t *blx__ports_write(const struct blx__port *ports, size_t count)
 	return object;
 }
 
+const struct blx__port *blx__ports_find(
+	const struct blx__port *ports, size_t count, const char *name)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(ports[i].name, name) == 0) {
+			return &ports[i];
+		}
+	}
+	return NULL;
+}
+
+size_t blx__service_auto_ports(const struct blx__service *service)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < service->ports_count; i++) {
+		count += service->ports[i].number == 0;
+	}
+	return count;
+}
+
 uint16_t blx__service_port(const struct blx__service *service, const char *name)
 {
 	for (size_t i = 0; i < service->ports_count; i++) {

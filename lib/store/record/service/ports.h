@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The ports that a service declares: in JSON {"http": 8080}, and in its struct sorted by name.
- * Pure. */
+/*
+ * The ports that a service declares: in JSON {"http": 8080}, and in its struct sorted by name. The
+ * number of a port that is "auto" is in assigned_ports, which the service's host writes before it
+ * starts the unit (host/run/agent_assign.c). Pure.
+ */
 #ifndef BLX_RECORD_PORTS_H
 #define BLX_RECORD_PORTS_H
 
@@ -18,7 +21,20 @@ const char *blx__ports_read(
 /* NULL: out of memory. */
 json_t *blx__ports_write(const struct blx__port *ports, size_t count);
 
-/* Returns the number of the service's port with that name; 0: it has none. */
+/* Returns the port with that name; NULL: there is none. */
+const struct blx__port *blx__ports_find(
+	const struct blx__port *ports, size_t count, const char *name);
+
+static inline bool blx__service_declares_port(const struct blx__service *service, const char *name)
+{
+	return blx__ports_find(service->ports, service->ports_count, name) != NULL;
+}
+
+/* Returns how many of its ports are "auto". */
+size_t blx__service_auto_ports(const struct blx__service *service);
+
+/* Returns the fixed or assigned number of the service's port with that name. 0: it has no such
+ * port, or its host has not assigned a number. */
 uint16_t blx__service_port(const struct blx__service *service, const char *name);
 
 /* Returns unreachable_ports as a set, with a bit for each index of the service's ports. */
@@ -28,7 +44,8 @@ void blx__service_set_unreachable(struct blx__service *service, uint8_t set);
 /* Returns a number that changes with the ports and their names; 0: the service has none. */
 uint32_t blx__ports_digest(const struct blx__service *service);
 
-/* Returns the ports that the service takes on its node. A guest with an address takes none. */
+/* Returns the fixed ports that the service takes on its node. A guest with an address takes none.
+ */
 struct blx__host_ports blx__host_ports_of(const struct blx__service *service);
 struct blx__host_ports blx__host_ports_of_use(const struct blx__service_use *use);
 

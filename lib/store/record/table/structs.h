@@ -74,7 +74,7 @@ struct blx__constraint {
 /* service/ports.h */
 struct blx__port {
 	char name[BLX__PORT_NAME_SIZE];
-	uint16_t number;
+	uint16_t number; /* 0: "auto" */
 };
 
 /* The ports that a service takes on its node (service/ports.h). */
@@ -280,6 +280,8 @@ struct blx__service {
 	int loopback_only;
 	size_t unreachable_ports_count; /* at which it does not listen there */
 	char unreachable_ports[BLX__PORTS_MAX][BLX__PORT_NAME_SIZE];
+	size_t assigned_ports_count; /* the numbers of its "auto" ports (service/ports.h) */
+	struct blx__port assigned_ports[BLX__PORTS_MAX];
 	int64_t restarted;            /* value of restart that was last carried out */
 	int64_t restart_digest;       /* of the last restart that the host has begun */
 	int64_t restart_pid;          /* the main process before that restart; 0: none */

@@ -74,6 +74,15 @@ struct blx__agent_servers {
 	bool is_link_changing;    /* the reports of it may differ at the next list */
 };
 
+/* The numbers for ports that are "auto": agent_assign.c. They lie below Linux's ephemeral ports. */
+#define BLX__ASSIGN_FIRST 20000
+#define BLX__ASSIGN_COUNT 10000
+
+struct blx__agent_assign {
+	unsigned count; /* of the numbers from BLX__ASSIGN_FIRST on that this host uses */
+	bool (*is_bound)(uint16_t port); /* by any process of this host; NULL: not known */
+};
+
 /* Zeroed: services have not been sharded in this run. */
 struct blx__agent_shards {
 	bool is_sharded;  /* the image changes without its revision */
@@ -176,6 +185,7 @@ struct blx__agent {
 	uint64_t answering;      /* number of the write to a migration or VM in flight; 0: none */
 	struct blx__agent_report report;
 	struct blx__agent_servers servers;
+	struct blx__agent_assign assign;
 	struct blx__agent_tidy tidy;
 	struct blx__agent_measures {
 		uint64_t started;

@@ -64,6 +64,17 @@ struct blx__agent_ports {
 	char taker[BLX__TAKER_SIZE];
 };
 
+/* The numbers that this host keeps for the "auto" ports of a service. */
+struct blx__agent_assigned {
+	size_t count;
+	struct blx__port ports[BLX__PORTS_MAX];
+	uint16_t fixed[BLX__PORTS_MAX]; /* that the service declares; 0: none */
+	bool has_auto;                  /* the service has such ports */
+	bool is_exclusive; /* no other unit has started with them; false: they are only the record's
+			    */
+	bool is_recorded;  /* the record has exactly these */
+};
+
 /* What agent_outcome.c remembers. */
 struct blx__agent_outcome {
 	bool awaits_proof;  /* the record has an open start, and says that the service is ready */
@@ -122,6 +133,7 @@ struct blx__agent_entry {
 	bool has_no_manager; /* the host shuts down, and the unit's manager has ended */
 	struct blx__fitness fitness;
 	struct blx__agent_ports ports;
+	struct blx__agent_assigned assigned;
 	uint64_t silent_ns; /* since when the status is unknown */
 
 	struct blx__agent_call start; /* or restart */
@@ -360,6 +372,25 @@ const char *blx__agent_dead_link(const struct blx__agent_entry *entry);
 /* Adds the port and its server to a row whose fault is set. Fills all bytes of these fields. */
 void blx__agent_row_name_taker(const struct blx__agent_entry *entry, struct blx__unit_row *row);
 
+/* ---- agent_assign.c: numbers for the ports that are "auto" ---- */
+
+/* Call after entry->wish was set from the record. */
+void blx__agent_assign_take(struct blx__agent_entry *entry, const struct blx__service *service);
+
+/* Call with each step. Cancels a start until the record has numbers that the unit can use. */
+void blx__agent_assign_step(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_step *step);
+
+bool blx__agent_assign_is_unreported(const struct blx__agent_entry *entry);
+void blx__agent_assign_report(const struct blx__agent_entry *entry, struct blx__service *service);
+
+/* ---- agent_argv.c ---- */
+
+/* Returns the command line for a start, with its ports and the arguments of a job's run. Free it
+ * with blx__free(). NULL: out of memory. */
+const char **blx__agent_argv(const struct blx__agent_entry *entry,
+	const struct blx__service *service, const struct blx__tree *tree);
+
 /* ---- agent_inputs.c ---- */
 
 /* Call after entry->wish was set from the record. */
@@ -522,6 +553,9 @@ bool blx__agent_is_unchecked(const struct blx__agent_entry *entry);
 
 /* Returns whether the unit runs, and is not ready because of another server or a dead link. */
 bool blx__agent_is_blocked(const struct blx__agent_entry *entry);
+
+/* Returns whether the last probe has found another server at a port of the unit. */
+bool blx__agent_is_displaced(const struct blx__agent_entry *entry);
 
 void blx__agent_check_end(struct blx__agent_entry *entry);
 /* Ends all checks, and their thread. */
