@@ -87,6 +87,11 @@ enum blx_record_kind {
 	 *the variables of the unit secrets          JSON object: for each credential of the unit,
 	 *the name of a secret (secret.h) files            the same, with a path below /:files
 	 *	enforce          list: "cpu" and "memory", if systemd is to limit the unit to them
+	 *	file_options     JSON object: for names of secrets and files, a string such as
+	 *	                 "template,owner=www-data,mode=0440" (operate/files.md)
+	 *	reload           boolean: changed secrets and files reach it without a restart
+	 *	reload_signal    such as "USR1"; empty: "HUP", or ExecReload= of an installed unit
+	 *	reload_test      list: a command that must pass before the files are replaced
 	 *	wanted           enum blx_service_state: Running or Stopped
 	 *	prefer           node on which an operator wants it started
 	 *	restart          integer: increase it to request another restart
@@ -125,6 +130,8 @@ enum blx_record_kind {
 	 *	                 0: unknown. It also covers env, secrets, files and enforce
 	 *	inputs_digest    integer: likewise, for the contents of its secrets and files
 	 *	inputs_changed   boolean: one of these has changed since
+	 *	reload_error     why its files are not current; empty: they are
+	 *	reload_failed    integer: then the digest of the secrets and files that were tried
 	 *	data_stamp       JSON: what the last owner wrote into the directory of its data:
 	 *	                 "id", "serial", "node" and "identity" (see BLX_DATA_STAMP_EMPTY);
 	 *	                 empty: no host has used it yet
@@ -164,6 +171,7 @@ enum blx_record_kind {
 	 *	copy_of          the deployment (deployment.h) that the leader has made this service
 	 *	                 for; empty: none
 	 *	copy_digest      integer: stands for the definition that this copy was made from
+	 *	copy_base        integer: likewise, but no reload changes it; 0: it has no "reload"
 	 *	withdrawn        boolean: this copy is about to stop, and should get no requests
 	 */
 	BLX_RECORD_SERVICE = 0,

@@ -79,6 +79,9 @@
 /* The first version whose deployments keep their secrets and files: record/input/kept.h. */
 #define BLX__FORMAT_KEPT_INPUTS 5
 
+/* The first version with templates, owners, modes and reloads: record/input/file_options.h. */
+#define BLX__FORMAT_FILE_OPTIONS 6
+
 /* The first version whose workloads record why their owner has got them. */
 #define BLX__FORMAT_START_REASONS 5
 

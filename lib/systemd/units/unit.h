@@ -90,6 +90,12 @@ struct blx__unit_setup {
 /* Stops only the unit, and leaves its parts up. A STOP or a KILL also takes them down. */
 #define BLX__UNIT_HALT 68
 
+/* Replaces the files of a running unit by those of setup->inputs, and has the unit reload them
+ * (input/file_options.h). setup->argv is a test of the new files, and may be NULL. After a failure
+ * the unit has its previous files. BLX_EBUSY: the unit cannot take them now. Any other operation
+ * on the unit cancels it. */
+#define BLX__UNIT_UPDATE 72
+
 /* The SyslogIdentifier= of such programs, and the beginning of the names of their units. */
 #define BLX__CHECK_TAG "blixard-check"
 

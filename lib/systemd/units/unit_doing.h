@@ -76,6 +76,7 @@ struct blx__doing {
 	unsigned note_polls;             /* waits for the prober of its note */
 	bool has_told_prober;            /* that the parts are up */
 	struct blx__timer poll;          /* takes the step again */
+	struct blx__doing_files *files;  /* units/unit_update.h; NULL: no step has needed it */
 	struct blx__timer timer;
 	struct blx__delivery delivery; /* zeroed: the start has no inputs */
 	bool restarts;                 /* also a start, if the unit runs without its inputs */

@@ -21,6 +21,7 @@ struct blx__input {
 	const char *text;    /* the value of a variable, or the source of a secret or a file */
 	const uint8_t *data; /* the source's value in the store */
 	size_t len;
+	const char *options; /* input/file_options.h; NULL: it is a variable or a credential */
 };
 
 struct blx__delivery {
@@ -29,6 +30,9 @@ struct blx__delivery {
 	bool is_restart_pending; /* so a unit that runs without inputs continues too */
 	uint64_t cpu;            /* limits in the units of the record; 0: none */
 	uint64_t memory;
+	bool has_files; /* some input has options */
+	/* The name of the signal that follows a change of these. Empty: ExecReload=. NULL: none. */
+	const char *reload;
 	struct blx__reader inputs; /* for blx__delivery_next() */
 };
 

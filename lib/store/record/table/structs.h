@@ -232,11 +232,19 @@ struct blx__service {
 	char files[BLX__SOURCES_SIZE];
 	size_t enforce_count;
 	char enforce[2][16]; /* "cpu", "memory" */
+	/* input/file_options.h */
+	char file_options[BLX__SOURCES_SIZE / 2]; /* packed as in table/dict.h */
+	int reload;
+	char reload_signal[8];
+	size_t reload_test_count;
+	char reload_test[BLX__DETAIL_MAX]; /* packed as in table/words.h */
 	/* Written by the owner. */
 	int64_t fence_agreed; /* these two as in service/fence_time.h */
 	int64_t fence_epoch;
 	int64_t inputs_digest; /* of the secrets and files that the unit started with; 0: none */
 	int inputs_changed;    /* 1: the store has others */
+	int64_t reload_failed; /* likewise, of those that the unit has failed to take; 0: none */
+	char reload_error[BLX__DETAIL_MAX]; /* why */
 
 	/* Written by the cluster; do not change. */
 	char owner[BLX_NAME_SIZE];      /* the only node that may run it now; empty: none */
@@ -266,6 +274,7 @@ struct blx__service {
 	/* Of a copy (deployment/copy.h). */
 	char copy_of[BLX_NAME_SIZE]; /* its deployment */
 	int64_t copy_digest;         /* of its template */
+	int64_t copy_base;           /* the part of that which no reload changes; 0: all */
 	int withdrawn;               /* 1: it is about to be stopped, and should get no requests */
 	int job_state;               /* enum blx__job_state */
 	int64_t job_exit;            /* the exit status of a failed run; 0: it has none */

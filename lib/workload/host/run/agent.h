@@ -32,6 +32,7 @@ struct blx__agent_copy;
 struct blx__agent_entry;
 struct blx__data_dirs;
 struct blx__driver;
+struct blx__endpoint_cache;
 struct blx__probe;
 struct blx__prober;
 struct blx__vmm;
@@ -120,6 +121,11 @@ struct blx__agent_ops {
 	struct blx__agent_shards (*shards)(void *data);
 	/* Returns whether the records of a sharded service are at least as recent as this run. */
 	bool (*is_confirmed)(const char *service, void *data);
+	/* Returns whether the replicas with a service and the nodes are current. NULL: always. */
+	bool (*is_current)(const char *service, void *data);
+	/* Returns the address of a node's member, borrowed until the next call; NULL: it has none.
+	 */
+	const char *(*address_of)(const char *node, void *data);
 };
 
 struct blx__agent {
@@ -137,6 +143,8 @@ struct blx__agent {
 	uint64_t published_revision;
 	struct blx__agent_copy *copies;    /* owned; a list, of agent_data_copy.c */
 	struct blx__agent_answer *answers; /* owned; of agent_order.c */
+	/* Owned; for the templates of its services. NULL: none has a range. */
+	struct blx__endpoint_cache *endpoints;
 	char node[BLX_NAME_SIZE];
 	int64_t member;           /* its id; set it before the first look */
 	struct blx__list entries; /* owned */

@@ -15,6 +15,7 @@
 struct blx__agent_after;
 struct blx__agent_check;
 struct blx__agent_data;
+struct blx__agent_files;
 struct blx__agent_sources;
 struct blx__vm_job;
 struct blx__vm_watch;
@@ -43,6 +44,7 @@ struct blx__agent_inputs {
 	int64_t recorded; /* inputs_digest and inputs_changed of the record */
 	bool is_change_recorded;
 	bool has_lacked; /* a source was missing, and the back-off has not been ended since */
+	struct blx__agent_files *files; /* owned, of agent_files.h; NULL: none are kept current */
 };
 
 /* The inspection by which a host records the storage of a VM. Revisions are of the VM's record. */

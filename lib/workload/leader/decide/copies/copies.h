@@ -66,6 +66,7 @@ struct blx__copy {
 	bool is_excused;  /* of the target, and failing on the one node that is known for that */
 	bool lacks_lease; /* it is leaving because its node does, and may still answer */
 	bool is_chosen;   /* this look withdraws it */
+	bool is_reloaded; /* this look gives it the target's template in place */
 	bool was_staying; /* before it was chosen */
 };
 
@@ -187,6 +188,9 @@ void blx__copies_count_on(struct blx__copies *copies, size_t node, int change);
 /* Counts a copy that this look has created on the node. */
 void blx__copies_count_new(struct blx__copies *copies, int role, size_t node);
 
+/* Counts a staying copy as one of the target that has yet to prove itself. */
+void blx__copies_count_reloaded(struct blx__copies *copies, struct blx__copy *copy);
+
 /* Marks an active copy to be withdrawn, and takes it out of the counts. */
 void blx__copies_choose(struct blx__copies *copies, struct blx__copy *copy);
 
@@ -277,6 +281,21 @@ bool blx__rollout_lacks_inputs(const struct blx__copies *copies, struct blx__why
 
 /* Notes the inputs in the record, or adds a version to it. False: the record stays as it is. */
 bool blx__rollout_follow_inputs(struct blx__copies *copies);
+
+/* ---- reload.c ---- */
+
+/* Returns whether a ready copy can get the target's secrets and files without a restart. */
+bool blx__copies_can_reload(const struct blx__copies *copies, const struct blx__copy *copy);
+
+/* Gives such a copy the target's template. */
+void blx__copies_reload(struct blx__copies *copies, struct blx__copy *copy);
+
+/* Returns whether the copy's unit has yet to take the secrets and files of its template. */
+bool blx__copy_awaits_reload(const struct blx__copies *copies, const struct blx__copy *copy);
+
+/* Returns whether a copy has failed to take those of the target, and writes which and why. */
+bool blx__rollout_has_failed_reload(
+	const struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX]);
 
 /* ---- steps.c ---- */
 

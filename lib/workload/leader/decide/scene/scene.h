@@ -104,6 +104,8 @@ struct blx__scene_service {
 	char migration[BLX_NAME_SIZE];
 	char partner[BLX_NAME_SIZE]; /* the first service that it must be together with, if any */
 	int64_t copy_digest;         /* 0: it is no copy (deployment/copy.h) */
+	int64_t copy_base;
+	int64_t reload_failed;
 	int64_t inputs_digest;
 	int64_t outdated_inputs; /* its inputs_digest, if its secrets or files have changed; else 0
 				  */
