@@ -63,6 +63,9 @@ enum blx_apply_flags {
 	BLX_APPLY_STOP = 2
 };
 
+/* Says for people what a run is busy with, such as the upload of a program. */
+typedef void (*blx_apply_progress_cb)(const char *status, void *data);
+
 typedef struct blx_apply_opts {
 	size_t size;
 	uint32_t timeout_ms; /* of each request; default BLX_TIMEOUT_DEFAULT_MS */
@@ -71,11 +74,13 @@ typedef struct blx_apply_opts {
 	const char *plan;    /* the id of the only plan that may be applied; NULL: any */
 	int atomic;          /* 1: fail rather than use several transactions */
 	uint64_t flags;      /* enum blx_apply_flags */
+	blx_apply_progress_cb progress; /* called on the calling thread; may be NULL */
+	void *data;
 } blx_apply_opts;
 
 #define BLX_APPLY_OPTS_INIT                                                                        \
 	{                                                                                          \
-		sizeof(blx_apply_opts), 0, 0, 0, NULL, 0, 0                                        \
+		sizeof(blx_apply_opts), 0, 0, 0, NULL, 0, 0, NULL, NULL                            \
 	}
 BLX_API void blx_apply_opts_init(blx_apply_opts *opts);
 #define blx_apply_opts_init(opts) BLX_GROWN_INIT(blx_apply_opts, BLX_APPLY_OPTS_INIT, opts)

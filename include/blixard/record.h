@@ -479,7 +479,8 @@ enum blx_reason {
 	BLX_REASON_DEPENDENCY_PENDING = 23, /* its start waits for one of its "after" */
 	BLX_REASON_GUEST_LOST = 24,         /* a live migration has ended in a boot on the target */
 	BLX_REASON_GUEST_PAUSED = 25,       /* the hypervisor has paused the guest of a VM */
-	BLX_REASON_NO_DATA = 26 /* no node with its data fits, or its host refuses the directory */
+	BLX_REASON_NO_DATA = 26, /* no node with its data fits, or its host refuses the directory */
+	BLX_REASON_PROGRAM_PENDING = 27 /* its start waits until a node has fetched its program */
 };
 
 /* What an exclusive service or a VM does when its host cannot renew its lease. */

@@ -98,7 +98,9 @@ struct blx__plan_node {
 /* A host's report on its units. */
 struct blx__plan_units {
 	bool is_full;
-	bool has_active; /* some row says so */
+	bool has_active;                         /* some row says so */
+	const struct blx__program_row *programs; /* behind the rows; sorted */
+	size_t programs_count;
 	size_t count;
 	struct blx__unit_row rows[]; /* sorted */
 };
@@ -179,6 +181,10 @@ const struct blx__plan_units *blx__model_units(
 /* Returns what that report says about the service; zeros: nothing. */
 struct blx__unit_row blx__model_unit_row(
 	const blx_place_model *model, const struct blx__plan_node *node, const char *service);
+
+/* Returns what that report says about the program with this SHA-256 or id. Never NULL. */
+const struct blx__program_row *blx__model_program_row(
+	const blx_place_model *model, const struct blx__plan_node *node, const char *sha256);
 
 /* Returns the nodes to which its data ties the service of that name. name may be NULL. */
 struct blx__data_tie blx__model_data_tie(const blx_place_model *model, const char *name);

@@ -19,7 +19,8 @@ enum blx__plan_reason {
 	BLX__REASON_UNIT = 6,
 	BLX__REASON_PORT = 7,
 	BLX__REASON_DATA = 8,
-	BLX__REASON_CONSTRAINT = 9 /* of the first constraint */
+	BLX__REASON_PROGRAM = 9,
+	BLX__REASON_CONSTRAINT = 10 /* of the first constraint */
 };
 
 /* A constraint of the request, whose texts are words. */
@@ -46,6 +47,7 @@ struct blx__place_request {
 	size_t constraints_count;
 	struct blx__host_ports ports;
 	struct blx__data_tie data; /* zeroed: any node, as for a migration that copies the data */
+	char program[BLX__PROGRAM_ID_SIZE]; /* that the node must have; empty: none */
 	/* The hosts' reports on their units do not count. They may be some seconds old, so a caller
 	 * that asks the host itself sets this. */
 	bool ignores_units;

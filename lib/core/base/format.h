@@ -126,6 +126,8 @@
 
 /* The first version whose runs of jobs have arguments and retries: record/job/job.h. */
 #define BLX__FORMAT_RUN_ARGS 6
+/* The first version that delivers programs: record/service/program.h. */
+#define BLX__FORMAT_PROGRAMS 6
 
 /* The first version whose members report their links. */
 #define BLX__FORMAT_LINKS 6

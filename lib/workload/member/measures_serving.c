@@ -11,6 +11,7 @@
 static const char *const labels[BLX__VERDICT_CAUSES] = {[BLX__BECAUSE_MIGRATING] = "migrating",
 	[BLX__BECAUSE_LEAVING] = "leaving",
 	[BLX__BECAUSE_UNPLACED] = "unplaced",
+	[BLX__BECAUSE_FETCHING] = "fetching",
 	[BLX__BECAUSE_STARTING] = "starting",
 	[BLX__BECAUSE_RESTARTING] = "restarting",
 	[BLX__BECAUSE_UNCHECKED] = "unchecked",

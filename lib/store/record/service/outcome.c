@@ -193,6 +193,16 @@ void blx__service_end_requests(struct blx__service *service, bool has_proof)
 	POST(!blx__service_has_outcome_due(service, has_proof));
 }
 
+void blx__service_fail_start(struct blx__service *service, int reason, const char *cause)
+{
+	struct blx__outcome outcome;
+
+	if (blx__requests_open(&service->requests, BLX_SERVICE_RUNNING) != 0) {
+		outcome_fail(&outcome, service->owner, reason, cause);
+		requests_settle(&service->requests, &outcome);
+	}
+}
+
 bool blx__service_has_outcome_due(const struct blx__service *service, bool has_proof)
 {
 	const struct blx__requests *requests = &service->requests;

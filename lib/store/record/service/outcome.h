@@ -42,6 +42,9 @@ void blx__vm_judge(
 void blx__service_end_requests(struct blx__service *service, bool has_proof);
 void blx__vm_end_requests(struct blx__vm *vm, bool has_proof);
 
+/* Fails the open start or restart, although the service may run on. */
+void blx__service_fail_start(struct blx__service *service, int reason, const char *cause);
+
 /* Returns whether blx__service_end_requests() would add an outcome. */
 bool blx__service_has_outcome_due(const struct blx__service *service, bool has_proof);
 

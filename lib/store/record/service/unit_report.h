@@ -78,6 +78,25 @@ struct blx__unit_row {
 	int data_refusal; /* of BLX__UNIT_FAULT_NO_DATA: enum blx__data_refusal */
 };
 
+#define BLX__PROGRAM_ROWS_MAX 256
+
+/* A report names a program by the first 16 digits of its SHA-256. */
+#define BLX__PROGRAM_ID_SIZE 17
+
+enum blx__delivery {
+	BLX__DELIVERY_FETCHING = 0, /* also of a host that has not reported the program yet */
+	BLX__DELIVERY_PRESENT = 1,
+	BLX__DELIVERY_SLOW = 2,  /* it still fetches, and nothing waits for this host any more */
+	BLX__DELIVERY_FAILED = 3 /* it keeps trying */
+};
+
+/* Whether the host has a program (service/program.h). */
+struct blx__program_row {
+	char id[BLX__PROGRAM_ID_SIZE];
+	int state;                   /* enum blx__delivery */
+	char cause[BLX__DETAIL_MAX]; /* of a failure */
+};
+
 struct blx__unit_report {
 	int full; /* 1: the host has too many units to gate those of other hosts */
 	size_t units_count;
@@ -87,6 +106,9 @@ struct blx__unit_report {
 	char list_fault[BLX__DETAIL_MAX];
 	size_t unchecked_count;
 	char unchecked[BLX__UNCHECKED_MAX][BLX_NAME_SIZE];
+	/* From BLX__FORMAT_PROGRAMS on: those of current definitions that it has, or must have. */
+	size_t programs_count;
+	struct blx__program_row programs[BLX__PROGRAM_ROWS_MAX];
 	char *extra;
 };
 

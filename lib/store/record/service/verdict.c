@@ -26,6 +26,7 @@ static const struct {
 	[BLX__BECAUSE_LEAVING] = {BLX_VERDICT_PENDING, false, "it waits until @ has stopped it"},
 	[BLX__BECAUSE_UNPLACED] = {BLX_VERDICT_PENDING, false,
 		"it waits for the leader to choose a node"},
+	[BLX__BECAUSE_FETCHING] = {BLX_VERDICT_PENDING, true, "@ is fetching its program"},
 	[BLX__BECAUSE_STARTING] = {BLX_VERDICT_PENDING, false,
 		"@ is starting it, and the start has not finished"},
 	[BLX__BECAUSE_RESTARTING] = {BLX_VERDICT_PENDING, false, "@ is restarting it"},

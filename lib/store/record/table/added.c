@@ -34,6 +34,10 @@ static const char *later_name(const struct blx__field *field, const json_t *root
 		strcmp(text, blx__reason_names[BLX_REASON_NO_DATA]) == 0) {
 		return text;
 	}
+	if (field->names == blx__reason_names && version < BLX__FORMAT_PROGRAMS && text != NULL &&
+		strcmp(text, blx__reason_names[BLX_REASON_PROGRAM_PENDING]) == 0) {
+		return text;
+	}
 	if (field->type != BLX__FIELD_ENUM || field->since <= version || text == NULL) {
 		return NULL;
 	}

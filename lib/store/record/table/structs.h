@@ -104,6 +104,12 @@ struct blx__check {
 	char command[BLX__CHECK_COMMAND_SIZE]; /* packed as in table/words.h */
 };
 
+/* The files that the cluster delivers for a service (service/program.h). */
+struct blx__program {
+	char sha256[65]; /* of their package, in lower-case hex; empty: it has none */
+	char url[512];   /* that has the package; empty: only hosts have it */
+};
+
 #define BLX__PARTS_MAX      4
 #define BLX__DATA_NODES_MAX 8
 
@@ -216,6 +222,9 @@ struct blx__service {
 
 	struct blx__requests requests;
 	int killed; /* 1: its host reports that the last stop took SIGKILL */
+
+	struct blx__program program;
+	int awaits_program; /* 1: its owner reports that it lacks that program */
 
 	/* Its data (service/data.h). */
 	struct blx__data data;

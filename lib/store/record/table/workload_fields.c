@@ -142,7 +142,8 @@ const char *const blx__reason_names[] = {"None", "NoPlace", "OutOfMemory", "Unit
 	"UnitStopped", "StartFailed", "StopFailed", "ManagerSilent", "FailedTooOften",
 	"NodeDrained", "Accepted", "Refused", "NodeSilent", "Reserved", "Aborted", "StateChanged",
 	"ServiceGone", "NoAddress", "CopyFailed", "GatePending", "UnitActive", "UnitUnavailable",
-	"CheckFailed", "DependencyPending", "GuestLost", "GuestPaused", "NoData", NULL};
+	"CheckFailed", "DependencyPending", "GuestLost", "GuestPaused", "NoData", "ProgramPending",
+	NULL};
 
 const char *const blx__result_names[] = {"None", "Pending", "Done", "Failed", "Overruled", NULL};
 

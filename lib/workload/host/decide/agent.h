@@ -81,7 +81,8 @@ struct blx__agent_wish {
 	struct blx__reach reach;
 	uint32_t ports_digest; /* service/ports.h */
 	bool has_after;
-	uint32_t cause_sum;  /* a checksum of the detail */
+	uint32_t cause_sum; /* a checksum of the detail */
+	bool said_awaits_program;
 	bool has_companions; /* other services start on its host, and may bring its program */
 	int64_t awaits; /* digest of what the record says that its start waits for; 0: nothing */
 };
@@ -209,6 +210,10 @@ struct blx__agent_view {
 	uint64_t copy_digest; /* that the host has noted for its start; 0: unknown */
 	const char *unfit;    /* what the host lacks to start it; NULL: nothing is known */
 
+	/* Its delivered program. */
+	bool lacks_program;
+	const blx_error *program_error; /* why the host cannot get it; NULL: it may still come */
+
 	/* Its driver. */
 	enum blx__residue residue;
 	bool bars_start;
@@ -240,6 +245,7 @@ struct blx__agent_step {
 	int64_t restart_digest; /* to write with restart_pid, before that restart; 0: none */
 	uint32_t restart_pid;
 	bool finds_restart_done; /* by a call whose result this process has not got */
+	bool refuses_restart;    /* its program cannot be fetched, and the unit runs on */
 	int job_state;           /* enum blx__job_state to report with a note; 0: none */
 	int64_t job_exit;
 	bool is_readiness; /* report the next field, the reason and detail, and nothing else */

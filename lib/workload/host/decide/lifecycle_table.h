@@ -101,6 +101,7 @@ enum blx__recorded {
 enum blx__condition {
 	BLX__IF_MAY_START, /* the back-off is over, and neither the allow list nor the data forbid
 			    * a start. The copy of a VM also needs a valid lease */
+	BLX__IF_DELIVERED, /* the host has the delivered program, or the service has none */
 	BLX__IF_MAY_STOP,  /* the last stop has ended 0.5 s ago, and the allow list has the unit */
 	BLX__IF_NOTED,     /* no restart is due, or the record has the process that it
 			    * replaces. The host writes that first, so that a restarted

@@ -30,11 +30,13 @@
 struct blx__agent_answer;
 struct blx__agent_copy;
 struct blx__agent_entry;
+struct blx__agent_programs;
 struct blx__data_dirs;
 struct blx__driver;
 struct blx__endpoint_cache;
 struct blx__probe;
 struct blx__prober;
+struct blx__program_store;
 struct blx__vmm;
 
 /* Maximum number of units that the agent manages. */
@@ -135,8 +137,10 @@ struct blx__agent {
 	/* Both borrowed; set them before the first look. NULL: this host runs no VMs. */
 	const struct blx__driver *vm_driver;
 	struct blx__vmm *vmm;
-	struct blx__data_dirs *data_dirs;   /* likewise; NULL: it runs no service that has data */
-	char cluster[BLX__CLUSTER_ID_TEXT]; /* its id, for stamps; empty: unknown */
+	struct blx__data_dirs *data_dirs;    /* likewise; NULL: it runs no service that has data */
+	struct blx__program_store *programs; /* likewise; NULL: it takes no delivered programs */
+	struct blx__agent_programs *wanted;  /* owned; of agent_programs.c; NULL: not needed yet */
+	char cluster[BLX__CLUSTER_ID_TEXT];  /* its id, for stamps; empty: unknown */
 	const char *own_address;         /* borrowed; the member's. NULL: no TCP and HTTP checks */
 	struct blx__prober *prober;      /* owned; NULL: not needed yet */
 	char published[BLX__DETAIL_MAX]; /* of agent_published.c, by that revision of the node */

@@ -109,6 +109,7 @@ struct blx__agent_entry {
 	char unit[BLX_UNIT_NAME_SIZE];
 	char program[BLX__DETAIL_MAX];   /* from its command line; empty: an installed unit */
 	const char *escape;              /* blx__command_escape() of that command line */
+	char sha256[65];                 /* of the record's delivered program; empty: none */
 	char address[BLX__IP_TEXT_SIZE]; /* floating; empty: none */
 	bool relevant;                   /* the record concerns this node */
 	bool was_given;                  /* this host has owned the service in this run */

@@ -89,8 +89,9 @@ struct blx__scene_service {
 	bool is_foreign;        /* another member decides */
 	bool moved;             /* a move of this look changes the service, or it is foreign */
 	bool has_constraints;
-	bool has_data;        /* a directory (service/data.h) */
-	bool owner_is_barred; /* by the service's data */
+	bool has_data;                      /* a directory (service/data.h) */
+	bool owner_is_barred;               /* by the service's data */
+	char program[BLX__PROGRAM_ID_SIZE]; /* service/program.h; empty: none */
 	/* decide/namesakes.c */
 	bool has_other_hosts;   /* its record has the id of another node than seen_node */
 	bool has_replaced_host; /* as of the scene's members_digest in the next field */
