@@ -132,6 +132,9 @@
 /* The first version whose members report their links. */
 #define BLX__FORMAT_LINKS 6
 
+/* The first version in which a host and the leader write no field in common: rule/writers.h. */
+#define BLX__FORMAT_WRITERS 6
+
 /* The first version that stores the outcomes of requests: record/service/outcome.h. */
 #define BLX__FORMAT_OUTCOMES 6
 

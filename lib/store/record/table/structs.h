@@ -309,7 +309,14 @@ struct blx__service {
 	int64_t failures_before;      /* failures before the current owner was set */
 	int reason;                   /* enum blx_reason: why it is not in the wanted state */
 	char detail[BLX__DETAIL_MAX]; /* the same for people, with particulars */
-	char *extra;                  /* owned; unknown fields as JSON; NULL: none */
+
+	/* Those two are derived from these (service/explanation.h). */
+	int host_reason;
+	int leader_reason;
+	char host_detail[BLX__DETAIL_MAX];
+	char leader_detail[BLX__DETAIL_MAX];
+
+	char *extra; /* owned; unknown fields as JSON; NULL: none */
 };
 
 static inline int blx__service_is_job(const struct blx__service *service)

@@ -98,7 +98,6 @@ void blx__agent_wish_of(const struct blx__service *service, struct blx__host_id 
 		.said_unready = service->reason == BLX_REASON_CHECK_FAILED,
 		.cause_sum = blx__agent_cause_sum(service->detail),
 		.said_paused = service->reason == BLX_REASON_GUEST_PAUSED,
-		.said_lost = service->reason == BLX_REASON_NODE_SILENT,
 		.said_silent = service->reason == BLX_REASON_MANAGER_SILENT};
 	memcpy(ret_wish->migration, service->migration, sizeof ret_wish->migration);
 	ret_wish->sending = ret_wish->owned && service->receiver[0] != '\0';

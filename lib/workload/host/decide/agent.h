@@ -54,7 +54,8 @@ struct blx__agent_wish {
 	int64_t failures;
 	int64_t failed_at;
 	bool has_failures_max;
-	int waiver;        /* these three as in service/waiver.h */
+	int waiver;        /* these four as in service/waiver.h */
+	bool asks_waiver;  /* whether or not it has one */
 	bool is_suspended; /* by maintenance, and this host owns it */
 	bool stays;        /* this host has a waiver, and is to use it */
 	bool migrating;
@@ -73,7 +74,6 @@ struct blx__agent_wish {
 	int64_t fence_timeout; /* of the service; 0: none */
 	bool takes_fence_default;
 	bool said_silent;     /* the record says that the service manager does not answer */
-	bool said_lost;       /* the leader has written that it waits for this host */
 	int64_t check_digest; /* service/health_check.h; 0: no probes */
 	int readiness;        /* as the record says */
 	bool said_unready;    /* and it says why */
@@ -193,6 +193,7 @@ struct blx__agent_view {
 	int64_t restart_digest; /* of the restart that is due; 0: none, or the record cannot have it
 				 */
 	bool is_reporting;      /* a report is in flight */
+	bool takes_waiver;      /* the cluster version lets it grant itself one */
 	struct {
 		uint64_t lease_until_ns;
 		uint64_t guard_until_ns; /* from guard_time.h */

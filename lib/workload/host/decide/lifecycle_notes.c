@@ -37,7 +37,7 @@ static void note_stuck_part(const struct blx__poll *poll, struct blx__agent_step
 	const struct blx__agent_wish *wish = poll->wish;
 
 	if (step->verb == BLX_UNIT_KILL && poll->view->lease == BLX__HOST_LEASE_VALID &&
-		wish->here && !wish->said_lost && strcmp(poll->status->sub, BLX__SUB_PARTS) == 0) {
+		wish->here && strcmp(poll->status->sub, BLX__SUB_PARTS) == 0) {
 		(void)snprintf(
 			step->detail, sizeof step->detail, "cannot stop: %s", poll->status->cause);
 		step->reason = BLX_REASON_STOP_FAILED;
@@ -58,7 +58,7 @@ static void note_late_stop(const struct blx__poll *poll, struct blx__agent_step 
 			       poll->now_ns - poll->state->stopping_ns >= limit_ns);
 
 	if (wish->seen == BLX_SERVICE_UNKNOWN && step->seen == BLX_SERVICE_UNKNOWN &&
-		!wish->migrating && !wish->said_lost && is_late != is_noted) {
+		!wish->migrating && is_late != is_noted) {
 		step->is_note = true;
 		step->reason = is_late ? BLX_REASON_STOP_FAILED : BLX_REASON_NONE;
 		(void)snprintf(step->detail, sizeof step->detail, "%s", is_late ? text : "");
@@ -78,8 +78,7 @@ static void note_silence(const struct blx__poll *poll, struct blx__agent_step *s
 		return;
 	}
 	waits = blx__agent_wish_is_to_run(wish) || (wish->here && !has_ended);
-	/* The leader would put its own reason back at once, and both would write without end. */
-	step->is_note = known || (poll->view->silent && waits && !wish->said_lost);
+	step->is_note = known || (poll->view->silent && waits);
 	step->reason = known ? BLX_REASON_NONE : BLX_REASON_MANAGER_SILENT;
 	(void)snprintf(step->detail, sizeof step->detail, "%s", known ? "" : BLX__AGENT_SILENT);
 }
@@ -160,7 +159,7 @@ static bool is_stopped_by_eviction(const struct blx__poll *poll)
 	const struct blx__agent_wish *wish = poll->wish;
 
 	return poll->view->is_evicted && blx__agent_wish_is_to_run(wish) && is_interrupted(poll) &&
-	       !wish->stays && !wish->said_lost;
+	       !wish->stays;
 }
 
 /* The unit has ended during a silence. The report of that replaces the note of the silence. */

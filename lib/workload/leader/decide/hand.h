@@ -40,7 +40,7 @@ static inline bool blx__moves_full(const struct blx__moves *moves)
 	return moves->count == BLX__MOVES_MAX;
 }
 
-/* ---- steps on a record ---------------------------------------------------------------- */
+/* ---- steps on a record, in service_steps.c --------------------------------------------- */
 
 /* The reason for a record's state, for programs and for people. */
 struct blx__why {
@@ -48,7 +48,8 @@ struct blx__why {
 	char text[BLX__DETAIL_MAX];
 };
 
-/* Writes the reason and its text. False: the record already had both. */
+/* Writes the leader's reason and its text (service/explanation.h). False: the record already had
+ * both. */
 bool blx__service_explain(struct blx__service *service, int reason, const char *text);
 
 /* Sets the state and the node, and the timestamp if either changes. */
@@ -81,6 +82,8 @@ void blx__service_constrain(
 void blx__service_return(struct blx__service *service);
 /* Clears the owner. The old owner must confirm that the unit has stopped. */
 void blx__service_revoke(struct blx__service *service);
+/* Likewise, and says why, in place of what the owner has reported. */
+void blx__service_revoke_for(struct blx__service *service, int reason, const char *text);
 
 /* ---- a step as a transaction ----------------------------------------------------------- */
 
@@ -97,6 +100,8 @@ struct blx__hand {
 	bool ignores_takers;
 	bool ignores_ports;
 	bool ignores_data; /* for a migration that copies the data; also in blx__hand_fits() */
+	bool forgets_host; /* of a removed member, whose fields pass to the leader (rule/writers.h)
+			    */
 };
 
 /* Starts a step for a service. False: out of memory, or no such record; the hand must then not
@@ -199,7 +204,7 @@ void blx__hand_move_home(struct blx__hand *hand, const char *node);
  * the same revision. */
 void blx__hand_arrive(struct blx__hand *hand);
 
-/* ---- a place -------------------------------------------------------------------------- */
+/* ---- a place, in hand_choose.c --------------------------------------------------------- */
 
 /*
  * Chooses a node for the service: the node that its record prefers, if any, else the best one

@@ -477,17 +477,6 @@ Test(agent, a_start_that_waits_for_a_late_stop_says_so_until_that_ends)
 	cr_assert_eq(step.reason, BLX_REASON_NONE);
 }
 
-Test(agent, a_silent_manager_does_not_replace_the_reason_of_the_leader)
-{
-	given(BLX_UNIT_LOST);
-	view.silent = true;
-	when_decided();
-	cr_assert(step.is_note);
-	wish.said_lost = true;
-	when_decided();
-	cr_assert(!step.is_note);
-}
-
 /* Another version may say it in other words. */
 Test(agent, that_a_manager_is_silent_is_read_from_the_reason_and_not_from_the_text)
 {
