@@ -34,12 +34,11 @@ CIRCLES = {
               "cluster/raft/guard_vote".split()):
         "one raft_io; each file has one fault of libraft, and enters and leaves by guard.c",
     frozenset("workload/leader/decide/place/address workload/leader/decide/hand workload/leader/decide/scene/scene "
-              "workload/leader/decide/place/vip workload/leader/decide/stay workload/leader/decide/uses "
+              "workload/leader/decide/stay workload/leader/decide/uses "
               "workload/leader/decide/namesakes".split()):
         "each write of a service names its hosts by their members, and forgetting a host is a step; "
         "one step: it takes its unit and its address and writes its use, and a use that differs begins a step; "
-        "the scene asks whether a service stays, and the steps of one that stays read the scene; "
-        "a step places the address of a deployment by the ready copies of the scene",
+        "the scene asks whether a service stays, and the steps of one that stays read the scene",
     frozenset("cluster/shard/planner cluster/shard/removal cluster/shard/removal_v5".split()):
         "a removal writes maps by the planner, which below cluster version 6 asks the removal who is leaving",
     frozenset("workload/leader/decide/copies/copies workload/leader/decide/copies/rollout".split()):

@@ -7,12 +7,14 @@
 #ifndef BLX_PLAN_HAND_H
 #define BLX_PLAN_HAND_H
 
+#include "core/base/assert.h"
 #include "workload/leader/decide/scene/scene.h"
 #include "store/kv/txn.h"
 #include "store/record/table/structs.h"
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <string.h>
 
 /* ---- the moves of one look ------------------------------------------------------------- */
 
@@ -41,6 +43,17 @@ static inline bool blx__moves_full(const struct blx__moves *moves)
 }
 
 /* ---- steps on a record, in service_steps.c --------------------------------------------- */
+
+/* Fills all bytes, because records are compared as memory. The two may overlap. */
+static inline void blx__name_set(char to[BLX_NAME_SIZE], const char *from)
+{
+	size_t len = strlen(from);
+
+	PRE(len < BLX_NAME_SIZE);
+
+	memmove(to, from, len);
+	memset(to + len, 0, BLX_NAME_SIZE - len);
+}
 
 /* The reason for a record's state, for programs and for people. */
 struct blx__why {
@@ -82,8 +95,6 @@ void blx__service_constrain(
 void blx__service_return(struct blx__service *service);
 /* Clears the owner. The old owner must confirm that the unit has stopped. */
 void blx__service_revoke(struct blx__service *service);
-/* Likewise, and says why, in place of what the owner has reported. */
-void blx__service_revoke_for(struct blx__service *service, int reason, const char *text);
 
 /* ---- a step as a transaction ----------------------------------------------------------- */
 
