@@ -224,7 +224,8 @@ struct blx__service {
 	int killed; /* 1: its host reports that the last stop took SIGKILL */
 
 	struct blx__program program;
-	int awaits_program; /* 1: its owner reports that it lacks that program */
+	int awaits_program;       /* 1: its owner reports that it lacks that program */
+	char started_program[65]; /* the SHA-256 of the one that its owner has started last */
 
 	/* Its data (service/data.h). */
 	struct blx__data data;

@@ -26,6 +26,7 @@ struct blx__agent_call {
 	struct blx__unit_setup setup;
 	struct blx__service *service; /* owned; setup borrows from it */
 	const char **argv;            /* likewise */
+	char program_dir[128];        /* setup borrows it */
 	uint8_t *inputs;              /* owned; setup borrows them */
 	int64_t sources_digest;       /* of these; 0: there is no secret or file */
 	int64_t epoch;
@@ -77,6 +78,15 @@ struct blx__agent_assigned {
 	bool is_recorded;  /* the record has exactly these */
 };
 
+/* The delivered program of a service, by its SHA-256: agent_programs.h. */
+struct blx__agent_delivery {
+	char defined[65];  /* empty: none */
+	char started[65];  /* by this process, or else by the record */
+	bool is_known;     /* this process has started the unit */
+	bool is_unwritten; /* the record lacks started */
+	bool has_failed;   /* the host could not get the defined one, and still lacks it */
+};
+
 /* What agent_outcome.c remembers. */
 struct blx__agent_outcome {
 	bool awaits_proof;  /* the record has an open start, and says that the service is ready */
@@ -109,7 +119,6 @@ struct blx__agent_entry {
 	char unit[BLX_UNIT_NAME_SIZE];
 	char program[BLX__DETAIL_MAX];   /* from its command line; empty: an installed unit */
 	const char *escape;              /* blx__command_escape() of that command line */
-	char sha256[65];                 /* of the record's delivered program; empty: none */
 	char address[BLX__IP_TEXT_SIZE]; /* floating; empty: none */
 	bool relevant;                   /* the record concerns this node */
 	bool was_given;                  /* this host has owned the service in this run */
@@ -125,6 +134,7 @@ struct blx__agent_entry {
 	bool was_used; /* this host was to run its unit at some time */
 	struct blx__fence_limit fence;
 	struct blx__agent_outcome outcome;
+	struct blx__agent_delivery delivery;
 
 	struct blx__unit_watch watch;
 	char *parts_strings; /* owned; watch.parts borrows them */
