@@ -567,9 +567,6 @@ bool blx__agent_is_unchecked(const struct blx__agent_entry *entry);
 /* Returns whether the unit runs, and is not ready because of another server or a dead link. */
 bool blx__agent_is_blocked(const struct blx__agent_entry *entry);
 
-/* Returns whether the last probe has found another server at a port of the unit. */
-bool blx__agent_is_displaced(const struct blx__agent_entry *entry);
-
 void blx__agent_check_end(struct blx__agent_entry *entry);
 /* Ends all checks, and their thread. */
 void blx__agent_checks_end(struct blx__agent *agent);
