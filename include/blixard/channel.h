@@ -83,6 +83,51 @@ BLX_API int blx_service_logs_open(blx_client *client, const char *name, const bl
 BLX_API int blx_vm_logs_open(blx_client *client, const char *name, const blx_logs_opts *opts,
 	blx_channel **ret_channel, blx_error *error);
 
+/* ---- commands ---- */
+
+enum blx_exec_flags {
+	/* The command gets a terminal of the size of input_fd or output_fd, and $TERM. All its
+	 * output goes to output_fd. The caller sets the mode of its own terminal. */
+	BLX_EXEC_TERMINAL = 1
+};
+
+/* The call borrows the descriptors. With -1 the input is empty, or the output is dropped. */
+typedef struct blx_exec_opts {
+	size_t size;
+	uint32_t flags;      /* enum blx_exec_flags */
+	uint32_t timeout_ms; /* for the start of the command, which may then run for any time */
+	int input_fd;
+	int output_fd;
+	int error_fd;
+	/* Each byte from it is the number of a signal for the command: SIGHUP, SIGINT, SIGQUIT,
+	 * SIGTERM, SIGUSR1 or SIGUSR2. SIGWINCH passes on the size of the terminal. SIGKILL ends
+	 * the call with BLX_ECANCELED. -1: none. */
+	int signal_fd;
+} blx_exec_opts;
+
+#define BLX_EXEC_OPTS_INIT                                                                         \
+	{                                                                                          \
+		sizeof(blx_exec_opts), 0, 0, -1, -1, -1, -1                                        \
+	}
+BLX_API void blx_exec_opts_init(blx_exec_opts *opts);
+
+/*
+ * Runs a command as a further process of a running service, with its user, variables, files and
+ * working directory, and waits for its end. The name of a deployment stands for one of its ready
+ * copies. argv ends with NULL. *ret_status is the exit status, or 128 plus the signal that ended
+ * the command; 126 or 127 if the program cannot be executed or found.
+ *
+ * The command and all its children are killed when it ends, when the service stops, when this call
+ * returns, and when the node has not heard from this call for 15 s.
+ *
+ * Needs the rights "read" and "svc" at /:services/NAME, and "svc" at the service's secrets. The
+ * node logs the subject and the command. BLX_EPERM also: the host's list has no line "exec" for the
+ * unit and its user. BLX_ENOENT: there is no such service. BLX_ECONFLICT: it does not run, or has
+ * stopped while the command ran. BLX_EIO: output_fd or error_fd cannot be written.
+ */
+BLX_API int blx_service_exec(blx_client *client, const char *name, const char *const *argv,
+	const blx_exec_opts *opts, int *ret_status, blx_error *error);
+
 /* ---- VMs ---- */
 
 /* Opens the serial console of a VM on the node where it runs. Needs the rights "read" and "vm" at

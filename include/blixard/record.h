@@ -61,6 +61,8 @@ enum blx_record_kind {
 	 *	                 below cluster version 5, up to 16 words of 255 bytes each
 	 *	manager          "system" (default), "user" or "user:UID"; "driver:NAME" for a
 	 *	                 workload of a program (workload.h), whose command is its arguments
+	 *	user             that runs the command; a host makes a missing one. Empty: each
+	 *	                 host's list decides (docs/operate/privileges.md)
 	 *	shared           boolean: may run on several nodes at the same time
 	 *	cpu, memory      integers
 	 *	priority         integer
@@ -116,6 +118,9 @@ enum blx_record_kind {
 	 *	                 the unit, by the current owner or, without one, the previous
 	 *	readiness        enum blx_readiness: what its check or its driver says
 	 *	                 (see blx_service_verdict())
+	 *	seen_user, seen_uid
+	 *	                 the user that runs the unit, and its id on that host. Both are
+	 *	                 valid while seen is Running; an empty seen_user is not known
 	 *	loopback_only    boolean: its check passes on its host, but not at the address that
 	 *	                 discovery gives out
 	 *	assigned_ports   JSON: the numbers that its host has chosen for "auto" ports
@@ -127,7 +132,7 @@ enum blx_record_kind {
 	 *	                 integers: the host's note of the last restart that it has begun,
 	 *	                 and the id of the main process before it
 	 *	started_with     integer: digest of the command that the unit was started with;
-	 *	                 0: unknown. It also covers env, secrets, files and enforce
+	 *	                 0: unknown. It also covers user, env, secrets, files and enforce
 	 *	inputs_digest    integer: likewise, for the contents of its secrets and files
 	 *	inputs_changed   boolean: one of these has changed since
 	 *	reload_error     why its files are not current; empty: they are

@@ -211,7 +211,9 @@ BLX_API int blx_service_can_run(blx_client *client, const char *name, const char
  * Compares services with the list of allowed units that is in force on a node. They need not exist
  * yet. services and "forbidden" are as for blx_allow_list_check(). Returns this JSON:
  *
- *   {"fault","forbidden":[{"service","line"}]}
+ *   {"fault","forbidden":[{"service","line"}],"rules"}
+ *
+ * "rules" is as for blx_allow_list_check(), too.
  *
  * "fault" says what is wrong with the node's file, such as that it is missing; empty: nothing. Free
  * *ret_json with blx_free(). BLX_ENOSYS: the node obeys no list, or is too old to tell. BLX_EBUSY:

@@ -118,6 +118,9 @@
 /* The first version whose host leases belong to a boot. */
 #define BLX__FORMAT_BOOTS 6
 
+/* The first version whose services name their user: record/service/run_user.h. */
+#define BLX__FORMAT_USERS 6
+
 /* The first version in which a member leaves every group before it leaves the cluster. */
 #define BLX__FORMAT_RETIRING 6
 

@@ -41,6 +41,7 @@ enum blx__channel_kind {
 	BLX__CHANNEL_BALLOON = 5,       /* amount: MiB */
 	BLX__CHANNEL_DISK_READ = 6,     /* number: index in the record's disks */
 	BLX__CHANNEL_DISK_WRITE = 7,    /* number: likewise; amount: size of the image */
+	BLX__CHANNEL_EXEC = 8,          /* request/exec.h */
 	BLX__CHANNEL_PROGRAM_READ = 9,  /* amount: offset in the package */
 	BLX__CHANNEL_PROGRAM_WRITE = 10 /* amount: size of the package */
 };

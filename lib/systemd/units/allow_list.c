@@ -290,6 +290,23 @@ int blx__allow_list_check_copy(
 		scope[0] != '\0' ? " unit=" : "", scope);
 }
 
+static bool rules_have_programs(const struct blx__allow_rules *rules)
+{
+	for (size_t i = 0; i < rules->count; i++) {
+		if (rules->list[i].kind == BLX__ALLOW_PROGRAM ||
+			rules->list[i].kind == BLX__ALLOW_TRUST) {
+			return true;
+		}
+	}
+	return false;
+}
+
+bool blx__allow_list_has_programs(const struct blx__allow_list *list)
+{
+	return (list->choice == BLX__LIST_BOTH && rules_have_programs(&list->file.rules)) ||
+	       (list->choice != BLX__LIST_NONE && rules_have_programs(&list->kept.rules));
+}
+
 static void rules_format(const struct blx__allow_rules *rules, struct blx__buf *buf)
 {
 	for (size_t i = 0; i < rules->count; i++) {

@@ -55,6 +55,9 @@ int blx__allow_list_check_data(const struct blx__allow_list *list, const char *p
 int blx__allow_list_check_copy(
 	const struct blx__allow_list *list, const char *path, const char *unit, blx_error *error);
 
+/* Returns whether what is in force allows any unit to run a delivered program. */
+bool blx__allow_list_has_programs(const struct blx__allow_list *list);
+
 /* Returns what is in force as lines without comments, for blx__free(). NULL: out of memory. */
 char *blx__allow_list_format(const struct blx__allow_list *list);
 

@@ -201,7 +201,7 @@ static int rules_add(struct blx__allow_rules *rules, const struct line *line)
 	memcpy(copy + pattern, line->user, user);
 	memcpy(copy + pattern + user, line->scope, scope);
 	rules->list[rules->count++] = (struct blx__allow_rule){
-		line->kind, copy, copy + pattern, copy + pattern + user, line->may_copy};
+		line->kind, copy, copy + pattern, copy + pattern + user, line->may_copy, 0};
 	return 0;
 }
 

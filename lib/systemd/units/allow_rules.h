@@ -3,17 +3,19 @@
  * The rules of a host's list of allowed units. Each line is one of:
  *
  *	unit PATTERN [service=PATTERN], or PATTERN alone
- *	command PATTERN [user=NAME] [unit=PATTERN]
+ *	command PATTERN [user=NAME,...] [unit=PATTERN]
  *	user UID [unit=PATTERN]
  *	address IP[/PREFIX] [unit=PATTERN]
  *	env PATTERN [unit=PATTERN]
  *	credential PATTERN [unit=PATTERN]
  *	data PATTERN [drbd=NAME | copy=yes] [unit=PATTERN]
+ *	program UNIT-PATTERN [user=PATTERN,...]
+ *	exec UNIT-PATTERN [user=PATTERN,...]
  *	trust cluster
  *
- * The last option is the line's scope: the line counts only for such units, or services.
- * "trust cluster" allows all that any line could allow. It counts after all other lines, wherever
- * it stands, so a line "command" still decides the user. Pure.
+ * The option unit= or service= is the line's scope: the line counts only for such units, or
+ *services. "trust cluster" allows all that any line could allow. It counts after all other lines,
+ *wherever it stands, so a line "command" still decides the user. Pure.
  */
 #ifndef BLX_SYS_ALLOW_RULES_H
 #define BLX_SYS_ALLOW_RULES_H
@@ -36,15 +38,18 @@ enum blx__allow_kind {
 	BLX__ALLOW_ENV,
 	BLX__ALLOW_CREDENTIAL,
 	BLX__ALLOW_DATA,
-	BLX__ALLOW_TRUST
+	BLX__ALLOW_TRUST,
+	BLX__ALLOW_PROGRAM,
+	BLX__ALLOW_EXEC
 };
 
 struct blx__allow_rule {
 	enum blx__allow_kind kind;
 	char *pattern;     /* owned; the next two are in the same allocation */
-	const char *user;  /* empty: as the manager runs it. Of data: the DRBD resource, if any */
+	const char *user;  /* units/allow_user.h; may be empty. Of data: the DRBD resource */
 	const char *scope; /* empty: all */
 	bool may_copy;     /* of data: a migration may read and replace the directory */
+	size_t line;       /* its number in the text */
 };
 
 /* Zeroed: no rules. */

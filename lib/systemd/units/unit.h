@@ -43,7 +43,13 @@ struct blx__unit_setup {
 	uint64_t epoch;          /* the fencing token, as in struct blx__hold_unit */
 	const char *const *argv; /* the command of a transient unit, ends with NULL; NULL: the
 				  * unit is installed */
-	const void *inputs;      /* as in input/delivery.h; NULL: none */
+	/* Of a command: the user that its definition asks for. The host makes a missing one. NULL:
+	 * the host's list decides. */
+	const char *user;
+	/* Of a command: the delivered program (base/program_dir.h) in whose directory it runs. It
+	 * needs a user, and argv[0] may be relative. NULL: none. */
+	const char *program_sha256;
+	const void *inputs; /* as in input/delivery.h; NULL: none */
 	size_t inputs_len;
 	uint32_t stop_timeout_ms; /* how long the unit may take to stop before it is killed */
 	uint32_t watchdog_ms;     /* of a transient unit, which then has Type=notify; 0: none */
@@ -134,6 +140,8 @@ struct blx__unit_watch {
 	const char *unit;
 	const char *program; /* program of the command that the unit would run; NULL: the unit is
 			      * installed */
+	const char *user;    /* as in the setup of that command */
+	bool is_delivered;   /* that setup would have a program_sha256 */
 	const char *address; /* floating address that the unit would have; may be NULL */
 	struct blx__unit_parts parts; /* that it would have; borrowed like the others */
 	bool gated;     /* the unit is exclusive: from the watch on, and for good, it starts
@@ -155,6 +163,10 @@ struct blx__unit_watch {
 	/* Likewise: of the last start since the unit was stopped or the host has booted, maybe for
 	 * another member. 0: it had none, or the table cannot tell. */
 	uint64_t copy_digest;
+	/* Likewise, of a service that is up: the user that runs it, and its id. Empty: the table
+	 * cannot tell. */
+	char run_user[BLX__RUN_USER_SIZE];
+	uint32_t run_uid;
 	/* Likewise, for a probe: the host's list allows the unit and its program, so a watch that
 	 * it refused can be tried again. */
 	bool is_allowed;

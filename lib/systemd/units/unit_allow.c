@@ -8,6 +8,8 @@
  * The unit of a deployment's address (deployment/vip.h) runs nothing, and needs only that line.
  * A variable or a credential can make an allowed unit run other code, so each name needs a line.
  */
+#include "systemd/units/unit_allow.h"
+
 #include "store/record/cluster/fence_agent.h"
 #include "store/record/deployment/vip.h"
 #include "store/record/table/names.h"

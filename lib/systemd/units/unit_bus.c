@@ -12,6 +12,7 @@
 #include "systemd/units/unit_inputs.h"
 #include "systemd/units/start_permit.h"
 #include "systemd/units/stay.h"
+#include "systemd/units/unit_allow.h"
 #include "systemd/units/unit_ends.h"
 #include "systemd/units/unit_needs.h"
 

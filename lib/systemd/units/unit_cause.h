@@ -91,6 +91,9 @@ struct blx__unit_facts {
 	const char *escape;   /* blx__command_escape() of its ExecStart= */
 	bool has_cgroup;      /* if the unit is down, processes are left in it */
 	char cgroup[512];     /* its path in systemd's hierarchy */
+	bool has_user;        /* it is of a type that has the next two */
+	char user[64];        /* User=; empty: that of the manager */
+	uint32_t uid;         /* to which systemd has resolved it; UINT32_MAX: none */
 	struct blx__unit_loaded loaded;
 	struct blx__unit_exec exec;
 };

@@ -137,12 +137,8 @@ int blx__unit_allowed(
 	struct blx__unit_bus *bus, const char *manager, const char *unit, blx_error *error);
 /* Returns whether the program only stands for the lack of one (deployment/vip.h). */
 bool blx__unit_runs_nothing(const char *unit, const char *program);
-/* Also checks whether the unit may run the program. ret_user is the user it must run as.
- * Empty: the user that the manager chooses. */
-int blx__unit_command_allowed(struct blx__unit_bus *bus, const char *manager, const char *unit,
-	const char *program, char ret_user[BLX__USER_NAME_SIZE], blx_error *error);
 
-/* Checks a floating address, which may be NULL. Call after one of the two above. BLX_EPERM. */
+/* Checks a floating address, which may be NULL. Call after blx__unit_allowed(). BLX_EPERM. */
 int blx__unit_address_allowed(
 	const struct blx__unit_bus *bus, const char *unit, const char *address, blx_error *error);
 

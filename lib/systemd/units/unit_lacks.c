@@ -5,6 +5,7 @@
 #include "store/record/table/names.h"
 #include "systemd/units/guard/reset.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/unit_allow.h"
 #include "systemd/units/unit_note.h"
 
 #include <stdio.h>

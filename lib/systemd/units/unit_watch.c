@@ -7,6 +7,7 @@
 #include "systemd/units/address/state.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/unit_allow.h"
 #include "systemd/units/unit_ends.h"
 #include "systemd/units/unit_note.h"
 #include "systemd/units/unit_watched.h"

@@ -109,6 +109,9 @@ struct blx__unit_report {
 	/* From BLX__FORMAT_PROGRAMS on: those of current definitions that it has, or must have. */
 	size_t programs_count;
 	struct blx__program_row programs[BLX__PROGRAM_ROWS_MAX];
+	/* From BLX__FORMAT_USERS on: the first line of that list whose user= has no effect, and the
+	 * earlier line that hides it. Empty: none. */
+	char list_hidden[BLX__DETAIL_MAX];
 	char *extra;
 };
 

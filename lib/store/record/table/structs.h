@@ -25,6 +25,7 @@
 #define BLX__WORDS_MAX        1024  /* in a command line */
 #define BLX__DETAIL_MAX       256   /* size of a longer text, including its NUL */
 #define BLX__IP_TEXT_SIZE     52    /* an IPv6 address with its prefix length */
+#define BLX__RUN_USER_SIZE    32    /* the longest name that systemd-sysusers takes */
 #define BLX__COMMAND_SIZE     12288 /* leaves room in the template of a deployment */
 #define BLX__ENV_SIZE         4096
 #define BLX__SOURCES_SIZE     1024
@@ -203,6 +204,7 @@ struct blx__service {
 	size_t command_count; /* a command line, run as a transient unit; 0: the unit is
 			       * installed on the host */
 	char command[BLX__COMMAND_SIZE]; /* packed as in table/words.h */
+	char user[BLX__RUN_USER_SIZE];   /* that runs the command: service/run_user.h */
 	int64_t stop_timeout;            /* ms to stop before systemd kills it; 0: 5000 */
 	int64_t fence_timeout;           /* service/fence_time.h */
 	int64_t failures_max;       /* failures after which it moves to another node; 0: never */
@@ -295,6 +297,9 @@ struct blx__service {
 	int seen;                      /* Unknown: no report yet */
 	int64_t seen_at;
 	int readiness; /* enum blx_readiness; valid while seen is Running */
+	/* Likewise: the user that runs the unit, and its id. Empty and 0: not known. */
+	char seen_user[BLX__RUN_USER_SIZE];
+	int64_t seen_uid;
 	/* Likewise. Its check passes on this host, but not at the published address. */
 	int loopback_only;
 	size_t unreachable_ports_count; /* at which it does not listen there */

@@ -51,10 +51,11 @@ struct blx__vmm;
 
 /* This host's report on its units (service/unit_report.h). */
 struct blx__agent_report {
-	struct blx__unit_report *stored; /* owned; as the store has it; NULL: none */
-	uint64_t revision;               /* of that */
-	uint64_t number;                 /* of the write in flight; 0: none */
-	uint64_t list_generation;        /* of the rules of the host's list; 0: not known */
+	struct blx__unit_report *stored;   /* owned; as the store has it; NULL: none */
+	uint64_t revision;                 /* of that */
+	uint64_t number;                   /* of the write in flight; 0: none */
+	uint64_t list_generation;          /* of the rules of the host's list; 0: not known */
+	char list_hidden[BLX__DETAIL_MAX]; /* of these rules, as in the report */
 };
 
 /* The units whose leftovers are still to be removed: agent_tidy.c. */

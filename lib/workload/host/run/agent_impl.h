@@ -87,6 +87,12 @@ struct blx__agent_delivery {
 	bool has_failed;   /* the host could not get the defined one, and still lacks it */
 };
 
+/* What agent_user.c remembers. */
+struct blx__agent_user {
+	char wanted[BLX__RUN_USER_SIZE]; /* the watch borrows it; empty: none */
+	uint32_t recorded;               /* a checksum of seen_user and seen_uid of the record */
+};
+
 /* What agent_outcome.c remembers. */
 struct blx__agent_outcome {
 	bool awaits_proof;  /* the record has an open start, and says that the service is ready */
@@ -135,6 +141,7 @@ struct blx__agent_entry {
 	struct blx__fence_limit fence;
 	struct blx__agent_outcome outcome;
 	struct blx__agent_delivery delivery;
+	struct blx__agent_user user;
 
 	struct blx__unit_watch watch;
 	char *parts_strings; /* owned; watch.parts borrows them */
