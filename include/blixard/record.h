@@ -113,6 +113,8 @@ enum blx_record_kind {
 	 *	gate_digest      integer: stands for the unit whose gates all nodes have confirmed
 	 *	migration        id of the migration in progress; empty: none
 	 *	reason, detail   enum blx_reason, and text: why it is not in the wanted state
+	 *	host_reason, host_detail, leader_reason, leader_detail
+	 *	                 what its host and the leader say. The two above are one of these
 	 *	seen, seen_node, seen_at
 	 *	                 enum blx_service_state, node and time of the last report about
 	 *	                 the unit, by the current owner or, without one, the previous

@@ -61,6 +61,7 @@ struct blx__scene_service {
 	bool is_job;          /* job/job.h */
 	bool needs_agreement; /* a restart is due, with another stop timeout than the agreed one */
 	bool has_outcome_due; /* service/outcome.h */
+	bool blocks_reports;  /* rule/foreign_keys.h */
 	uint8_t unreachable_ports; /* service/ports.h */
 	bool passes_check;         /* service/ready.h */
 	int32_t grace_ms;          /* of its check; 0: it has none */
