@@ -84,10 +84,11 @@ struct blx__unit_row {
 #define BLX__PROGRAM_ID_SIZE 17
 
 enum blx__delivery {
-	BLX__DELIVERY_FETCHING = 0, /* also of a host that has not reported the program yet */
+	BLX__DELIVERY_FETCHING = 0, /* the report has no row for it yet */
 	BLX__DELIVERY_PRESENT = 1,
-	BLX__DELIVERY_SLOW = 2,  /* it still fetches, and nothing waits for this host any more */
-	BLX__DELIVERY_FAILED = 3 /* it keeps trying */
+	BLX__DELIVERY_SLOW = 2,    /* it still fetches, and only what has no other node waits */
+	BLX__DELIVERY_FAILED = 3,  /* it keeps trying */
+	BLX__DELIVERY_UNNEEDED = 4 /* constraints or taints keep its users from this host */
 };
 
 /* Whether the host has a program (service/program.h). */
@@ -106,7 +107,7 @@ struct blx__unit_report {
 	char list_fault[BLX__DETAIL_MAX];
 	size_t unchecked_count;
 	char unchecked[BLX__UNCHECKED_MAX][BLX_NAME_SIZE];
-	/* From BLX__FORMAT_PROGRAMS on: those of current definitions that it has, or must have. */
+	/* From BLX__FORMAT_PROGRAMS on: the programs of current definitions. */
 	size_t programs_count;
 	struct blx__program_row programs[BLX__PROGRAM_ROWS_MAX];
 	/* From BLX__FORMAT_USERS on: the first line of that list whose user= has no effect, and the

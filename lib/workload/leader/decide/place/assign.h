@@ -30,6 +30,7 @@ static inline bool blx__scene_is_stranded(const struct blx__scene_service *servi
 {
 	return service->is_displaced &&
 	       (service->reason == BLX_REASON_NO_PLACE ||
+		       service->reason == BLX_REASON_PROGRAM_PENDING ||
 		       (service->reason == BLX_REASON_NO_DATA && service->owner[0] == '\0'));
 }
 
