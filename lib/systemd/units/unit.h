@@ -231,6 +231,10 @@ static inline bool blx__hold_displaces(const struct blx__hold *hold, uint64_t ho
  * until return. */
 typedef void (*blx__units_found)(void *data, const char *manager, const char *unit);
 
+/* If a line of the host's list hides another one, the text of the rules begins with a comment that
+ * says so. The comment begins like this. */
+#define BLX__LIST_HIDDEN "# hidden: "
+
 /* The rules of the host's list that are in force. */
 struct blx__list_rules {
 	const char *text;    /* as lines; borrowed until the next turn of the loop */
