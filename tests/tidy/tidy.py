@@ -23,7 +23,7 @@ ONLY_IN = {"raft.h": ("cluster/raft",), "cluster/raft/libraft.h": ("cluster/raft
 STATELESS = {f"core/base/{name}.h" for name in (
     "assert", "backoff", "base64", "c_locale", "clock", "disk_format", "error", "failover", "hash", "hex", "list",
     "lazy_library", "margin", "notify", "opts", "presence", "redact", "shorten", "source_digest", "spelling/near", "time",
-    "vip_name")} | {"client/kit/leave.h"}
+    "vip_name")} | {"client/kit/group_age.h", "client/kit/leave.h"}
 # These have or include struct blx__group, so no other header may pass them on.
 GROUP_STATE = re.compile(r"cluster/group/[\w/]*impl\.h")
 LIBRAFT = "lib/cluster/raft/libraft.h"  # The only file that includes <raft.h>
@@ -157,6 +157,8 @@ def layer_of(name, layers):
 
 
 def check_own_include(path, line, layer, name, layers):
+    if name.startswith("../"):  # in a header that the command includes too
+        name = os.path.relpath(os.path.join(os.path.dirname(path), name), "lib")
     other = layer_of(name, layers)
     if other not in layers:
         fault(path, line, f'"{name}" is of no layer')

@@ -2,6 +2,7 @@
 #include "client/kit/verdict.h"
 
 #include "client/kit/change.h"
+#include "client/kit/group_age.h"
 #include "client/kit/load.h"
 #include "client/kit/status.h"
 #include "core/base/mem.h"
@@ -20,7 +21,6 @@ void blx__verdict_reader_check_replica(struct blx__verdict_reader *reader)
 	blx_staleness staleness = BLX_STALENESS_INIT;
 	uint32_t half_ms = blx__left_ms(reader->until_ns) / 2 + 1;
 	json_t *status = NULL;
-	const json_t *shards;
 	const char *name;
 	int rv = blx__cancel_keep(blx_staleness_get(
 		reader->client, NULL, half_ms < CHECK_MS ? half_ms : CHECK_MS, &staleness, NULL));
@@ -36,10 +36,7 @@ void blx__verdict_reader_check_replica(struct blx__verdict_reader *reader)
 	name = json_string_value(json_object_get(status, "name"));
 	(void)snprintf(reader->lapsed, sizeof reader->lapsed, "%s",
 		staleness.host_lease_expired && name != NULL ? name : "");
-	shards = json_object_get(status, "shards");
-	reader->group_limit_ms = json_integer_value(json_object_get(shards, "outdated")) > 0
-					 ? blx__currency_limit_ms(blx__currency_decode(status))
-					 : 0;
+	reader->group_limit_ms = blx__group_age_limit_ms(status);
 	json_decref(status);
 }
 
@@ -102,27 +99,15 @@ int blx__verdict_read(struct blx__verdict_reader *reader, const struct blx__serv
 		ret_cause);
 }
 
-static bool is_group_outdated(const struct blx__verdict_reader *reader, const char *name)
-{
-	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = blx__left_ms(reader->until_ns)};
-	blx_read_info info = BLX_READ_INFO_INIT;
-	char path[BLX_NAME_SIZE + 32];
-	blx_value *value = NULL;
-	int rv;
-
-	(void)snprintf(path, sizeof path, "/:services/%s", name);
-	rv = blx__cancel_keep(blx_get(reader->client, path, &opts, &value, &info, NULL));
-	blx_value_free(value);
-	return rv != 0 || info.age_ms > reader->group_limit_ms;
-}
-
 int blx__verdict_read_named(struct blx__verdict_reader *reader, const char *name,
 	const struct blx__service *service, char ret_cause[BLX_CAUSE_SIZE])
 {
+	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = blx__left_ms(reader->until_ns)};
+	int rv = blx__group_age_check(reader->client, &opts, name, reader->group_limit_ms);
 	uint32_t flags = reader->flags;
 	int verdict;
 
-	if (reader->group_limit_ms != 0 && is_group_outdated(reader, name)) {
+	if (blx__cancel_keep(rv) != 0) {
 		reader->flags |= BLX_VERDICT_OUTDATED;
 	}
 	verdict = blx__verdict_read(reader, service, ret_cause);

@@ -6,6 +6,8 @@
 #ifndef BLX_OPS_BASE_VERDICTS_H
 #define BLX_OPS_BASE_VERDICTS_H
 
+#include "../../client/kit/group_age.h"
+
 #include <blixard/blixard.h>
 #include <jansson.h>
 #include <stdbool.h>
@@ -68,12 +70,8 @@ static inline void blx__verdicts_note(
 	struct verdicts *verdicts, const blx_staleness *staleness, const json_t *status)
 {
 	const char *name = json_string_value(json_object_get(status, "name"));
-	const json_t *shards = json_object_get(status, "shards");
 
-	verdicts->group_limit_ms =
-		json_integer_value(json_object_get(shards, "outdated")) > 0
-			? (uint64_t)json_integer_value(json_object_get(shards, "outdated_after_ms"))
-			: 0;
+	verdicts->group_limit_ms = blx__group_age_limit_ms(status);
 	verdicts->flags = staleness->is_stale ? BLX_VERDICT_OUTDATED : 0;
 	(void)snprintf(verdicts->lapsed, sizeof verdicts->lapsed, "%s",
 		staleness->host_lease_expired && name != NULL ? name : "");
@@ -137,23 +135,11 @@ static inline const blx_record *blx__verdicts_node(struct verdicts *verdicts, co
 	return nodes[verdicts->count++];
 }
 
-/* Returns BLX_VERDICT_OUTDATED if the replica of this service's group is outdated, and else 0. A
- * list has only the age of its oldest group, which must not put the other groups in doubt. */
+/* Returns BLX_VERDICT_OUTDATED if the replica of this service's group is outdated, and else 0. */
 static inline uint32_t blx__verdicts_check_group(struct verdicts *verdicts, const char *name)
 {
-	blx_read_info info = BLX_READ_INFO_INIT;
-	char path[BLX_NAME_SIZE + 32];
-	blx_value *value = NULL;
-	int rv;
-
-	if (verdicts->group_limit_ms == 0) {
-		return 0;
-	}
-	(void)snprintf(path, sizeof path, "/:services/%s", name);
-	rv = blx_get(verdicts->client, path, &verdicts->opts, &value, &info, NULL);
-	blx_value_free(value);
-	if ((rv == 0 || rv == BLX_ENOENT || rv == BLX_EPERM) &&
-		info.age_ms <= verdicts->group_limit_ms) {
+	if (blx__group_age_check(
+		    verdicts->client, &verdicts->opts, name, verdicts->group_limit_ms) == 0) {
 		return 0;
 	}
 	verdicts->has_outdated = true;
