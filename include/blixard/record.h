@@ -228,9 +228,12 @@ enum blx_record_kind {
 	 *	fenced_stop      ms: the longest stop_agreed that this fence has waited for
 	 *	lease_boot       integer: stands for the one boot of the host that gets its
 	 *	                 lease; 0: none so far. Written by members
+	 *	unconfirmed      boolean: the host has not attested lately that its reports are
+	 *	                 stored and current, so none of its services counts as ready.
+	 *	                 Written by the leader
 	 *	lagging_group    integer: a group of sharded services in which the host's replica
-	 *	                 lags, so that none of its services counts as ready; 0: none.
-	 *	                 Written by its member
+	 *	                 or its reports lag, with the same effect; 0: none. Written by
+	 *	                 members
 	 *	member           integer: id of the host's member; 0: none
 	 *	gone             boolean: the member was removed from the cluster. The record is
 	 *	                 removed once none of its services can still run there

@@ -112,6 +112,10 @@ struct blx__shards {
 	bool is_planning; /* a map is being written */
 	uint64_t leads_since_ns;
 	uint64_t weighed_ns;
+	struct {
+		uint64_t id; /* 0: a free place */
+		uint64_t seen_ns;
+	} full[BLX__MEMBERS_MAX]; /* the members whose disks were full lately */
 	uint64_t doubt_index; /* a map whose write has failed may be in the log up to this index */
 
 	/* shard/removal_v5.h */

@@ -109,7 +109,7 @@
 /* The first version whose members tell each other their instances: net/peers_known.c. */
 #define BLX__FORMAT_KNOWN 5
 
-/* The first version whose hosts say in which group they lag: host/decide/lag.h. */
+/* The first version whose hosts say in which group they lag. */
 #define BLX__FORMAT_LAGGING_HOSTS 5
 
 /* The first version whose records name a host by its member. */
@@ -131,6 +131,9 @@
 #define BLX__FORMAT_RUN_ARGS 6
 /* The first version that delivers programs: record/service/program.h. */
 #define BLX__FORMAT_PROGRAMS 6
+
+/* The first version whose hosts attest their reports: service/attestation.h. */
+#define BLX__FORMAT_ATTESTATIONS 6
 
 /* The first version whose members report their links. */
 #define BLX__FORMAT_LINKS 6

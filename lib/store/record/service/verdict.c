@@ -234,7 +234,7 @@ enum blx__node_condition blx__node_condition_of(const struct blx__host *node)
 	if (node->shutting_down) {
 		return BLX__NODE_SHUTS_DOWN;
 	}
-	return node->lagging_group != 0 ? BLX__NODE_LAGS : BLX__NODE_SOUND;
+	return node->lagging_group != 0 ? BLX__NODE_UNCONFIRMED : BLX__NODE_SOUND;
 }
 
 struct blx__node_facts blx__node_facts_of(const struct blx__host *node)
@@ -272,7 +272,7 @@ static enum blx__verdict_cause cause_of_reported(
 static enum blx__verdict_cause cause_of_unreported(
 	struct blx__service_facts service, struct blx__node_facts node, bool has_expired)
 {
-	bool is_unfit = node.condition > BLX__NODE_LAGS;
+	bool is_unfit = node.condition > BLX__NODE_UNCONFIRMED;
 
 	if (service.needs_lease && has_expired) {
 		return is_unfit ? BLX__BECAUSE_NODE_UNFIT : BLX__BECAUSE_LEASE_EXPIRED;

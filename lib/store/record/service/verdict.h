@@ -9,7 +9,8 @@
  *	the host sees the unit       the record does not say that its service manager is silent
  *	the host is the owner        the node's record exists, and has the owner's member
  *	the run is the present one   the node was not fenced since it got the service
- *	the host would report        the node is Healthy, so it is heard and renews its lease
+ *	the host is alive            the node is Healthy, so it is heard and renews its lease
+ *	it has nothing to correct    these renewals attest its reports (service/attestation.h)
  *	the records are recent       no replica that they are from is outdated (request/currency.h)
  */
 #ifndef BLX_RECORD_VERDICT_H
@@ -63,7 +64,7 @@ enum blx__node_condition {
 	BLX__NODE_MISSING, /* it has no record */
 	BLX__NODE_IGNORED, /* the caller asks about the service's record alone */
 	BLX__NODE_SOUND,
-	BLX__NODE_LAGS, /* in a group of sharded services, so it may not report their end */
+	BLX__NODE_UNCONFIRMED, /* no attestation covers its reports, so a service may have ended */
 	BLX__NODE_SHUTS_DOWN,
 	BLX__NODE_UNHEALTHY, /* its host lease may still hold */
 	BLX__NODE_LEASE_EXPIRED

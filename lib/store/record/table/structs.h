@@ -395,7 +395,11 @@ struct blx__host {
 	int64_t lease_epoch;
 	int64_t fenced_stop; /* ms */
 	int shutting_down;   /* 1: the host shuts down, or has not booted since. Written by it. */
-	/* A group of sharded services in which the host lags; 0: none. Written by the host. */
+	/* 1: no recent attestation covers the host's reports (leader/decide/attested.h). Written by
+	 * the leader, like the next. */
+	int unconfirmed;
+	/* A group of sharded services that the attestation leaves out; 0: none. In cluster version
+	 * 5 the host writes it. */
 	int64_t lagging_group;
 	int64_t lease_boot; /* the only boot that gets the lease (host/run/boot.h); 0: none yet */
 	/* Of its member, which writes them: blixard/workload.h. */

@@ -75,6 +75,7 @@ static const struct blx__field node_fields[] = {
 		ADDED(BLX__FORMAT_FENCE_AGENTS)},
 	{OBJECT(struct blx__host, fencing, &fencing_record), ADDED(BLX__FORMAT_FENCE_AGENTS)},
 	{COUNTER(struct blx__host, lagging_group), ADDED(BLX__FORMAT_LAGGING_HOSTS)},
+	{BOOL(struct blx__host, unconfirmed), ADDED(BLX__FORMAT_ATTESTATIONS)},
 	{COUNTER(struct blx__host, lease_boot), ADDED(BLX__FORMAT_BOOTS)},
 	{ENUM(struct blx__host, drain_result, blx__result_names), ADDED(BLX__FORMAT_OUTCOMES)},
 	{TEXT(struct blx__host, drain_cause), ADDED(BLX__FORMAT_OUTCOMES)},

@@ -178,6 +178,7 @@ struct blx__agent {
 	bool may_fence;   /* it allows promises of a time to fence */
 	int64_t fence_default_ms; /* of failover.time; 0: none */
 	uint64_t begun_ns;
+	uint64_t polled_ns;      /* when all its units were last compared with their records */
 	uint64_t lease_ns;       /* length of this host's lease */
 	uint64_t lease_until_ns; /* 0: no lease so far */
 	bool held;               /* the guard and the gate know which units may run */

@@ -102,6 +102,13 @@ struct blx__agent_outcome {
 	int64_t seen_at;
 };
 
+/* What agent_evidence.c remembers. */
+struct blx__agent_evidence {
+	bool may_say_ready; /* the stored record, which may be newer than that of the replica */
+	bool withdraws;     /* the report in flight says that the service is not ready */
+	uint64_t owed_ns;   /* since when such a report is due, and not stored; 0: none is */
+};
+
 /* A service and its unit. */
 struct blx__agent_entry {
 	struct blx__list link;
@@ -161,6 +168,7 @@ struct blx__agent_entry {
 	int64_t started_with;         /* digest of the command that the unit runs; 0: unknown */
 	struct blx__agent_inputs inputs;
 	uint64_t report; /* number of the report under way; 0: none */
+	struct blx__agent_evidence evidence;
 
 	struct blx__agent_check *check; /* owned; NULL: it has none, or is not to run here */
 	struct blx__agent_after *after; /* owned; NULL: no start has needed it */

@@ -20,6 +20,13 @@
 bool blx__health_unkept(
 	const struct blx__health_limits *limits, int64_t lease_ms, int64_t kept_ago_ns);
 
+/* What the attestations of a host say of its reports (attested.h). */
+enum blx__attested {
+	BLX__ATTESTED_UNKNOWN, /* the node's record stays as it is */
+	BLX__ATTESTED_YES,
+	BLX__ATTESTED_NO
+};
+
 /* What the leader knows of a node now. */
 struct blx__node_heard {
 	bool gone;  /* its member is no longer in the cluster */
@@ -28,6 +35,8 @@ struct blx__node_heard {
 	int64_t kept_ago_ns;
 	const char *lease_fault; /* why it has no lease that it can use; NULL: it may have one */
 	bool may_write_fault;    /* the cluster version has that field */
+	enum blx__attested attested;
+	unsigned lagging_group; /* for BLX__ATTESTED_NO; 0: no group of sharded services */
 };
 
 /* The lease_fault of a silent host, and of one that has not told the leader a cause. */
@@ -41,6 +50,8 @@ struct blx__health_facts {
 	int status;
 	int health;
 	uint32_t lease_fault_sum; /* a checksum of that string; 0: it is empty */
+	unsigned lagging_group;
+	bool unconfirmed;
 	bool gone;
 	bool evicted;
 	bool draining;

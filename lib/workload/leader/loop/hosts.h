@@ -34,6 +34,7 @@
 
 #include "cluster/raft/members.h"
 #include "workload/host/decide/halt.h"
+#include "workload/leader/decide/attested.h"
 #include "store/record/table/structs.h"
 #include "store/request/request.h"
 
@@ -55,6 +56,9 @@ struct blx__host_kept {
 	uint64_t fault_ns;                 /* when it was told last */
 	int64_t waiting_boot; /* was refused, because the record names another; 0: none */
 	uint64_t waiting_ns;  /* when it was refused last */
+	uint64_t member;      /* that has sent the attestation */
+	struct blx__attester attester;
+	bool has_lasting_gap; /* at the last tick */
 };
 
 struct blx__hosts {
@@ -62,7 +66,9 @@ struct blx__hosts {
 	uint64_t term;            /* the term that the list belongs to */
 	struct blx__host_kept list[BLX__HOSTS_MAX];
 	unsigned count;
-	bool has_news; /* the health of a node may have changed; the reader clears it */
+	uint64_t
+		attests_since_ns; /* this leader has expected attestations since then; 0: not yet */
+	bool has_news;            /* the health of a node may have changed; the reader clears it */
 	/* This member has known since then that the cluster is no primary in this generation. */
 	uint64_t generation;
 	uint64_t generation_ns;
