@@ -124,8 +124,8 @@ struct blx__agent_ops {
 	struct blx__agent_shards (*shards)(void *data);
 	/* Returns whether the records of a sharded service are at least as recent as this run. */
 	bool (*is_confirmed)(const char *service, void *data);
-	/* Returns whether the replicas with a service and the nodes are current. NULL: always. */
-	bool (*is_current)(const char *service, void *data);
+	/* Returns whether the replicas with the services and the nodes are current. NULL: yes. */
+	bool (*is_current)(void *data);
 	/* Returns the address of a node's member, borrowed until the next call; NULL: it has none.
 	 */
 	const char *(*address_of)(const char *node, void *data);

@@ -113,6 +113,7 @@ struct blx__copies {
 	bool has_stable; /* a copy of the stable template is staying or leaving */
 	size_t failed_nodes[BLX__TEMPLATE_ROLES]; /* with has_failed */
 	size_t created[BLX__TEMPLATE_ROLES];      /* by this look */
+	int64_t reload_digest;                    /* of the target's sources; 0: it has no reload */
 
 	size_t minimum;
 	unsigned last_number; /* of the copy that this look has created last */
