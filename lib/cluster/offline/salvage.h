@@ -82,6 +82,7 @@ bool blx__salvage_is_of_primary(const struct blx__image *image);
 struct blx__salvage_start {
 	uint64_t salt;     /* of its id */
 	uint64_t revision; /* its first */
+	bool is_restore;   /* the source is a backup, so it may be of any age */
 };
 
 /* Returns a start that depends only on the old content, for initial members that must agree. */

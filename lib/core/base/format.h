@@ -135,6 +135,9 @@
 /* The first version whose hosts attest their reports: service/attestation.h. */
 #define BLX__FORMAT_ATTESTATIONS 6
 
+/* The first version whose hosts report what a former cluster has left: service/leftovers.h. */
+#define BLX__FORMAT_LEFTOVERS 6
+
 /* The first version whose members report their links. */
 #define BLX__FORMAT_LINKS 6
 

@@ -37,6 +37,15 @@ struct blx__stamp_file {
 	char cluster[BLX__CLUSTER_ID_TEXT]; /* empty: unknown */
 };
 
+/* A host's own copy of the last stamp that it has written for a service (service/leftovers.h). */
+struct blx__kept_stamp {
+	char service[BLX_NAME_SIZE];
+	char cluster[BLX__CLUSTER_ID_TEXT];
+	char path[BLX__DETAIL_MAX];
+	int64_t id;
+	int64_t epoch; /* the service's fencing token at that time */
+};
+
 /* What a host finds at the path. */
 struct blx__data_dir {
 	bool exists;
@@ -57,6 +66,7 @@ struct blx__data_claim {
 	const char *path;
 	enum blx__data_kind kind;
 	struct blx__data_stamp stamp;
+	int64_t epoch;    /* the service's fencing token */
 	bool is_accepted; /* the operator has accepted this node's directory */
 	bool has_run;     /* the unit runs on the directory, or has just ended */
 };

@@ -98,7 +98,19 @@ struct blx__program_row {
 	char cause[BLX__DETAIL_MAX]; /* of a failure */
 };
 
+#define BLX__LEFTOVER_STAMPS_MAX 16
+
+/* What a former cluster has left on the host of a recovered one (service/leftovers.h). */
+struct blx__leftovers {
+	int64_t recovery; /* the revision of that recovery; 0: the host has not looked yet */
+	int has_units;    /* 1: a unit of the former cluster may still run */
+	int has_more;     /* 1: not all stamps fit */
+	size_t stamps_count;
+	struct blx__kept_stamp stamps[BLX__LEFTOVER_STAMPS_MAX]; /* that the records do not know */
+};
+
 struct blx__unit_report {
+	struct blx__leftovers leftovers; /* from BLX__FORMAT_LEFTOVERS on */
 	int full; /* 1: the host has too many units to gate those of other hosts */
 	size_t units_count;
 	struct blx__unit_row units[BLX__UNIT_REPORT_ROWS_MAX];

@@ -33,6 +33,7 @@ struct blx__agent_entry;
 struct blx__agent_programs;
 struct blx__data_dirs;
 struct blx__driver;
+struct blx__leftovers;
 struct blx__endpoint_cache;
 struct blx__probe;
 struct blx__prober;
@@ -56,6 +57,9 @@ struct blx__agent_report {
 	uint64_t number;                   /* of the write in flight; 0: none */
 	uint64_t list_generation;          /* of the rules of the host's list; 0: not known */
 	char list_hidden[BLX__DETAIL_MAX]; /* of these rules, as in the report */
+	/* Of agent_leftovers.c. */
+	struct blx__leftovers *leftovers; /* owned; NULL: this run has not read the kept stamps */
+	uint64_t leftovers_again_ns;      /* after a failed read */
 };
 
 /* The units whose leftovers are still to be removed: agent_tidy.c. */

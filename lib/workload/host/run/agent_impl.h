@@ -471,6 +471,15 @@ void blx__agent_list_report(
 bool blx__agent_list_is_stored(
 	const struct blx__agent *agent, const struct blx__unit_report *report);
 
+/* ---- agent_leftovers.c ---- */
+
+/* Fills the fields of a report that are about a former cluster. */
+void blx__agent_leftovers_report(
+	struct blx__agent *agent, const struct blx__tree *tree, struct blx__unit_report *report);
+/* Returns whether the stored report has the same. */
+bool blx__agent_leftovers_are_stored(
+	const struct blx__agent *agent, const struct blx__unit_report *report);
+
 /* ---- agent_tidy.c ---- */
 
 /* Notes a unit that this host may start, or has started. */

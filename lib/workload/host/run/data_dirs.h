@@ -60,6 +60,9 @@ struct blx__data_dirs_ops {
 	/* Ends a call without done(). It has no effect after a later call for the same path has had
 	 * one. */
 	void (*cancel)(struct blx__data_dirs *dirs, struct blx__data_call *call);
+	/* Calls cb for each stamp that this host has kept. After an error, call it again later. */
+	int (*each_kept)(struct blx__data_dirs *dirs,
+		void (*cb)(const struct blx__kept_stamp *stamp, void *data), void *data);
 };
 
 struct blx__data_dirs {

@@ -308,6 +308,17 @@ struct blx__scene_gates {
 	size_t first;    /* index of the model's first node that must confirm gates */
 };
 
+/* What the hosts of a recovered cluster have reported, as of this look (scene/recovery.h). */
+struct blx__scene_recovery {
+	uint64_t revision; /* of the last recovery; 0: there was none, or hosts cannot report */
+	const struct blx__scene_node
+		*awaited; /* holds up all services after a restore; NULL: none */
+	/* The rest is found when it is first needed. */
+	bool is_known;
+	bool has_stamps;                       /* some node has reported any */
+	const struct blx__scene_node *unheard; /* answers, and has not reported; NULL: none */
+};
+
 enum blx__scene_roll {
 	BLX__SCENE_SERVICES,
 	BLX__SCENE_PLACEMENTS,
@@ -368,6 +379,7 @@ struct blx__scene {
 	 * no node, because such attempts make each look slow. */
 	size_t backlog;
 	struct blx__scene_gates gates;
+	struct blx__scene_recovery recovery;
 	int64_t margin_ns;
 	bool has_fences;  /* some node has a lease_epoch */
 	bool has_agents;  /* some node has a fence agent */
