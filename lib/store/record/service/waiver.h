@@ -3,12 +3,13 @@
  * The waiver of a service: whether its owner may run it without a host lease. While it may, no time
  * proves that the service has stopped. docs/models/stay.pml has the protocol. Pure.
  *
- *	          the leader              its host has unbound the unit
+ *	    the record asks for it        its host has unbound the unit
  *	None -------------------> Granted -----------------------------> InEffect
  *	 ^                           |                                      |
  *	 +---------------------------+--------------------------------------+
  *	        its host has bound the unit again, or the service runs nowhere
  *
+ * The owner writes these steps. The leader writes the waiver when it gives or takes the service.
  * A recovery or a promotion makes it Untraced: any host of the former cluster may run the service.
  * An operator ends each wait with HostOff, after which the fence by time counts again.
  */

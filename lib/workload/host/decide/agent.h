@@ -51,6 +51,7 @@ struct blx__agent_wish {
 	int64_t command;      /* its digest */
 	int64_t started_with; /* the same for the command that runs; 0: unknown */
 	bool has_new_stop_timeout;
+	bool is_outdated; /* it runs with an older definition or input */
 	int64_t failures;
 	int64_t failed_at;
 	bool has_failures_max;
