@@ -95,6 +95,7 @@ enum blx__delivery {
 struct blx__program_row {
 	char id[BLX__PROGRAM_ID_SIZE];
 	int state;                   /* enum blx__delivery */
+	char service[BLX_NAME_SIZE]; /* if Slow or Failed: a service or deployment that has it */
 	char cause[BLX__DETAIL_MAX]; /* of a failure */
 };
 

@@ -26,7 +26,6 @@ struct blx__agent_call {
 	struct blx__unit_setup setup;
 	struct blx__service *service; /* owned; setup borrows from it */
 	const char **argv;            /* likewise */
-	char program_dir[128];        /* setup borrows it */
 	uint8_t *inputs;              /* owned; setup borrows them */
 	int64_t sources_digest;       /* of these; 0: there is no secret or file */
 	int64_t epoch;
@@ -84,7 +83,6 @@ struct blx__agent_delivery {
 	char started[65];  /* by this process, or else by the record */
 	bool is_known;     /* this process has started the unit */
 	bool is_unwritten; /* the record lacks started */
-	bool has_failed;   /* the host could not get the defined one, and still lacks it */
 };
 
 /* What agent_user.c remembers. */
