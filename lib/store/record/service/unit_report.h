@@ -83,7 +83,7 @@ struct blx__unit_row {
 /* A report names a program by the first 16 digits of its SHA-256. */
 #define BLX__PROGRAM_ID_SIZE 17
 
-enum blx__delivery {
+enum blx__delivery_state {
 	BLX__DELIVERY_FETCHING = 0, /* the report has no row for it yet */
 	BLX__DELIVERY_PRESENT = 1,
 	BLX__DELIVERY_SLOW = 2,    /* it still fetches, and only what has no other node waits */
@@ -94,7 +94,7 @@ enum blx__delivery {
 /* Whether the host has a program (service/program.h). */
 struct blx__program_row {
 	char id[BLX__PROGRAM_ID_SIZE];
-	int state;                   /* enum blx__delivery */
+	int state;                   /* enum blx__delivery_state */
 	char service[BLX_NAME_SIZE]; /* if Slow or Failed: a service or deployment that has it */
 	char cause[BLX__DETAIL_MAX]; /* of a failure */
 };
