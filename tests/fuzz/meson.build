@@ -2,7 +2,8 @@
 # One program with all targets replays the committed inputs in every build. Another one adds
 # libFuzzer, which needs clang and -Dfuzz=true; see scripts/fuzz.
 fuzz_names = ['agentd', 'allow', 'applyfile', 'calendar', 'template',
-  'clifile', 'command', 'conn', 'handover', 'hello', 'json', 'keys', 'ledger', 'manifest', 'path', 'record',
+  'clifile', 'command', 'conn', 'handover', 'hello', 'json', 'keys', 'ledger', 'manifest', 'package',
+  'path', 'record',
   'region', 'request', 'rights', 'rule', 'runner', 'setting', 'shard', 'snapshot', 'sql', 'stamp',
   'text', 'token', 'txnfile', 'value', 'wal', 'wire']
 fuzz_sources = files('fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/scarce.c',

@@ -18,6 +18,7 @@ extern const struct fuzz_target fuzz_json;      /* fields of JSON texts */
 extern const struct fuzz_target fuzz_keys;      /* files with keys */
 extern const struct fuzz_target fuzz_ledger;    /* commands, records and messages of shards */
 extern const struct fuzz_target fuzz_manifest;  /* of a snapshot */
+extern const struct fuzz_target fuzz_package;   /* paths and links in the archive of a program */
 extern const struct fuzz_target fuzz_path;      /* paths, patterns, names and addresses */
 extern const struct fuzz_target fuzz_record;    /* records below "/:" */
 extern const struct fuzz_target fuzz_region;    /* what a follower cluster asks and gets */

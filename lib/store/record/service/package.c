@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/record/service/package.h"
+
+#include <string.h>
+
+#define MODE_SET_ID 06000
+
+bool blx__package_is_archive(const char *name)
+{
+	static const char *const endings[] = {".tar", ".tar.gz", ".tgz", ".tar.xz", ".txz",
+		".tar.bz2", ".tbz2", ".tar.zst", ".zip"};
+	size_t len = strlen(name);
+
+	for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
+		size_t ending_len = strlen(endings[i]);
+
+		if (len >= ending_len && strcmp(name + len - ending_len, endings[i]) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Of a component with this length. */
+static bool is_here(const char *name, size_t len)
+{
+	return len == 0 || (len == 1 && name[0] == '.');
+}
+
+static bool is_up(const char *name, size_t len)
+{
+	return len == 2 && name[0] == '.' && name[1] == '.';
+}
+
+void blx__package_name_of_url(const char *url, char ret_name[BLX__PACKAGE_NAME_SIZE])
+{
+	const char *scheme_end = strstr(url, "://");
+	const char *host = scheme_end != NULL ? scheme_end + 3 : url;
+	const char *end = host + strcspn(host, "?#");
+	const char *name = end;
+	size_t len;
+
+	while (name > host && name[-1] != '/' && name[-1] > ' ' && name[-1] <= '~') {
+		name--;
+	}
+	len = (size_t)(end - name);
+	if (name == host || name[-1] != '/' || len >= BLX__PACKAGE_NAME_SIZE ||
+		is_here(name, len) || is_up(name, len)) {
+		len = 0;
+	}
+	memcpy(ret_name, name, len);
+	ret_name[len] = '\0';
+	if (blx__package_is_archive(ret_name)) {
+		ret_name[0] = '\0';
+	}
+}
+
+/* ---- entries ----------------------------------------------------------------------- */
+
+/* Returns the component behind the one with this length. */
+static const char *next_component(const char *name, size_t len)
+{
+	return name + len + (name[len] == '/');
+}
+
+int blx__package_clean_path(
+	const char *path, char ret_path[BLX__PACKAGE_PATH_SIZE], blx_error *error)
+{
+	unsigned depth = 0;
+	size_t used = 0;
+	size_t len;
+
+	for (const char *name = path; *name != '\0'; name = next_component(name, len)) {
+		len = strcspn(name, "/");
+		if (path[0] == '/' || is_up(name, len)) {
+			return blx__error_set(error, BLX_EINVAL,
+				"the path \"%.100s\" leaves the program's directory", path);
+		}
+		if (is_here(name, len)) {
+			continue;
+		}
+		if (++depth > BLX__PACKAGE_DEPTH_MAX) {
+			return blx__error_set(error, BLX_ETOOBIG,
+				"the path \"%.100s\" is more than %d levels deep", path,
+				BLX__PACKAGE_DEPTH_MAX);
+		}
+		if (len >= BLX__PACKAGE_NAME_SIZE ||
+			used + (used > 0) + len >= BLX__PACKAGE_PATH_SIZE) {
+			return blx__error_set(error, BLX_ETOOBIG,
+				"the path \"%.80s\" has more than %d bytes, or a name with more "
+				"than "
+				"%d",
+				path, BLX__PACKAGE_PATH_SIZE - 1, BLX__PACKAGE_NAME_SIZE - 1);
+		}
+		if (used > 0) {
+			ret_path[used++] = '/';
+		}
+		memcpy(ret_path + used, name, len);
+		used += len;
+	}
+	ret_path[used] = '\0';
+	return 0;
+}
+
+/* A target may first ascend through the real directories above the link, and then only descend. So
+ * it stays inside, whatever other links it passes: a ".." behind one of them could not be judged.
+ */
+int blx__package_check_link(const char *path, const char *target, blx_error *error)
+{
+	bool has_descended = false;
+	size_t parents = 0;
+	size_t len;
+
+	if (target[0] == '\0' || strlen(target) >= BLX__PACKAGE_PATH_SIZE) {
+		return blx__error_set(error, target[0] == '\0' ? BLX_EINVAL : BLX_ETOOBIG,
+			"the target of the link \"%.100s\" must have 1 to %d bytes", path,
+			BLX__PACKAGE_PATH_SIZE - 1);
+	}
+	for (const char *at = path; *at != '\0'; at++) {
+		parents += *at == '/';
+	}
+	for (const char *name = target; *name != '\0'; name = next_component(name, len)) {
+		len = strcspn(name, "/");
+		if (is_up(name, len) && has_descended) {
+			return blx__error_set(error, BLX_EINVAL,
+				"the link \"%.50s\" to \"%.50s\" may leave the program's "
+				"directory; "
+				"use \"..\" only at the start of a target",
+				path, target);
+		}
+		if (target[0] == '/' || (is_up(name, len) && parents == 0)) {
+			return blx__error_set(error, BLX_EINVAL,
+				"the link \"%.70s\" to \"%.70s\" leaves the program's directory",
+				path, target);
+		}
+		parents -= is_up(name, len);
+		has_descended = has_descended || (!is_up(name, len) && !is_here(name, len));
+	}
+	return 0;
+}
+
+int blx__package_check_mode(const char *path, unsigned mode, blx_error *error)
+{
+	if ((mode & MODE_SET_ID) != 0) {
+		return blx__error_set(error, BLX_EINVAL,
+			"\"%.100s\" is set-user-ID or set-group-ID; clear that by \"chmod ug-s\"",
+			path);
+	}
+	return 0;
+}
+
+int blx__package_refuse_special(const char *path, blx_error *error)
+{
+	return blx__error_set(error, BLX_EINVAL,
+		"\"%.100s\" is a device, a pipe or a socket; a program has only files, directories "
+		"and links",
+		path);
+}
+
+/* ---- limits ------------------------------------------------------------------------ */
+
+int blx__package_count(
+	struct blx__package_totals *totals, uint64_t entries, uint64_t bytes, blx_error *error)
+{
+	if (entries > BLX__PACKAGE_ENTRIES_MAX - totals->entries) {
+		return blx__error_set(error, BLX_ETOOBIG,
+			"the program has more than %d files, directories and links",
+			BLX__PACKAGE_ENTRIES_MAX);
+	}
+	if (bytes > BLX__PACKAGE_UNPACKED_MAX - totals->bytes) {
+		return blx__error_set(error, BLX_ETOOBIG,
+			"the files of the program have more than %d GiB",
+			(int)(BLX__PACKAGE_UNPACKED_MAX >> 30));
+	}
+	totals->entries += entries;
+	totals->bytes += bytes;
+	return 0;
+}
+
+int blx__package_check_size(uint64_t size, blx_error *error)
+{
+	if (size > BLX__PACKAGE_BYTES_MAX) {
+		return blx__error_set(error, BLX_ETOOBIG,
+			"the package of the program has more than %d GiB",
+			(int)(BLX__PACKAGE_BYTES_MAX >> 30));
+	}
+	return 0;
+}
