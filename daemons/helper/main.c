@@ -7,6 +7,7 @@
 #include "host.h"
 #include "last_run.h"
 #include "logs.h"
+#include "programs/programs.h"
 #include "request.h"
 #include "rsync.h"
 #include "vm.h"
@@ -33,6 +34,8 @@ static const struct mode {
 		"prints the journal of a unit that DIR/blixard.units allows (/etc)"},
 	{"data", "/etc", data_serve,
 		"checks and stamps a directory that DIR/blixard.units allows (/etc)"},
+	{"programs", "/", programs_serve,
+		"keeps delivered programs in DIR/var/lib/blixard-programs (/)"},
 };
 
 #define MODES_COUNT (sizeof modes / sizeof modes[0])
@@ -48,7 +51,7 @@ static int print_help(FILE *to, int code)
 		    "Serves one request of the blixard member on standard input and output.\n\n",
 		to);
 	for (size_t i = 0; i < MODES_COUNT; i++) {
-		(void)fprintf(to, "  %-6s%s\n", modes[i].name, modes[i].help);
+		(void)fprintf(to, "  %-10s%s\n", modes[i].name, modes[i].help);
 	}
 	(void)fputs(
 		"up and down make and remove the devices of the microVM in the working directory.\n"

@@ -1,6 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 # Of the library, the helper has lib/core/base, and from lib/systemd/units the host's list of units.
 helper_deps = [dep_jansson, dep_openssl, dep_systemd, dep_threads, dep_uv]
+# libcurl and libarchive are loaded when a program needs them, so only their headers are used here.
+helper_deps += curl_loader
+if dep_archive.found()
+  archive_dir = dep_archive.get_variable(pkgconfig: 'libdir', default_value: '/usr/lib')
+  helper_deps += [dep_archive.partial_dependency(compile_args: true, includes: true),
+    declare_dependency(compile_args: '-DBLX__ARCHIVE_DIR="@0@"'.format(archive_dir))]
+  helper_deps += cc.has_function('dlopen') ? [] : cc.find_library('dl')
+endif
 lib_helper = static_library('blx-helper',
   files(
     'balloon.c',
@@ -29,6 +37,14 @@ lib_helper = static_library('blx-helper',
     'mirror.c',
     'power.c',
     'prepare.c',
+    dep_archive.found() ? 'programs/archive_libarchive.c' : 'programs/archive_none.c',
+    'programs/child.c',
+    'programs/disk.c',
+    dep_curl.found() ? 'programs/download_curl.c' : 'programs/download_none.c',
+    'programs/install.c',
+    'programs/program.c',
+    'programs/programs.c',
+    'programs/unpack.c',
     'psk.c',
     'qemu.c',
     'qmp.c',

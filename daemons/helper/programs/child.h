@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A process that parses a URL or an archive. It runs as the user nobody, has no descriptor that can
+ * change the store, and only sends records through a pipe. The helper trusts none of them.
+ */
+#ifndef BLX_HELPER_CHILD_H
+#define BLX_HELPER_CHILD_H
+
+#include "program.h"
+
+#include <sys/types.h>
+
+enum record_type {
+	RECORD_END = 1,
+	RECORD_FAILURE, /* body: why */
+	RECORD_MISSING, /* body: which library the host lacks */
+	RECORD_DATA,    /* body: the next bytes of the download or of the file */
+	/* The entries of an archive. body: the path, a NUL, and the target of a link. */
+	RECORD_FILE,
+	RECORD_DIRECTORY,
+	RECORD_SYMLINK,
+	RECORD_HARDLINK,
+	RECORD_SPECIAL
+};
+
+struct record_head {
+	uint64_t size; /* that the file or the download claims to have; 0: unknown */
+	uint32_t len;  /* of the body, at most PROGRAM_CHUNK */
+	uint16_t type; /* enum record_type */
+	uint16_t mode;
+};
+
+struct record {
+	struct record_head head;
+	char body[PROGRAM_CHUNK + 2]; /* two NULs follow the body */
+};
+
+struct child {
+	struct program *program; /* borrowed */
+	pid_t pid;               /* 0: none */
+	int fd;
+	int failure_code; /* of RECORD_FAILURE */
+};
+
+/* Runs work(argument) in a new process, whose standard input is input_fd. Call child_finish() also
+ * after a failure. */
+int child_start(struct child *child, void (*work)(const char *argument), const char *argument,
+	int input_fd);
+
+/* Waits for the next record. Returns the failures of the child as errors, so the type is
+ * RECORD_END, RECORD_DATA, an entry, or unknown. */
+int child_receive(struct child *child, struct record *ret_record);
+
+/* Ends the process. */
+void child_finish(struct child *child);
+
+/* ---- in the child ---- */
+
+/* Ends the process if the helper has gone. */
+void child_send(struct record_head head, const void *body);
+
+/* Sends RECORD_FAILURE or RECORD_MISSING, and ends the process. */
+__attribute__((noreturn, format(printf, 2, 3))) void child_fail(
+	enum record_type type, const char *format, ...);
+
+/* From here on the process can open nothing, start nothing, and take only a limited memory. */
+void child_confine(void);
+
+/* The two kinds of work. RECORD_END follows when they return. */
+void child_download(const char *url);
+void child_read_archive(const char *unused);
+
+#endif

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Downloads a package by libcurl, in the child. */
+#include "child.h"
+
+#include "core/base/lazy_library.h"
+
+#define CURL_DISABLE_TYPECHECK
+#define CURL_DISABLE_DEPRECATION /* the successor of CURLOPT_PROTOCOLS needs 7.85 */
+#include <blixard/library.h>
+#include <curl/curl.h>
+
+#define SONAME        "libcurl.so.4"
+
+#define REDIRECTS_MAX 10L
+
+/* A download fails if it has no connection, or hardly a byte, for this time. */
+#define STALL_S           30L
+#define STALL_BYTES_PER_S 100L
+
+#define FUNCTIONS(F)                                                                               \
+	F(global_init)                                                                             \
+	F(easy_init)                                                                               \
+	F(easy_setopt)                                                                             \
+	F(easy_perform)                                                                            \
+	F(easy_getinfo)                                                                            \
+	F(easy_strerror)
+
+static struct {
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is the name of a member */
+#define DECLARE(name) __typeof__(curl_##name) *name;
+	FUNCTIONS(DECLARE)
+} curl;
+
+static bool load(void)
+{
+	void *library = blx__lazy_library_open(SONAME, BLX__CURL_DIR "/" SONAME);
+	bool ok = library != NULL;
+
+#define FIND(name) ok = ok && blx__lazy_library_find(library, "curl_" #name, (void *)&curl.name);
+	FUNCTIONS(FIND)
+	return ok && curl.global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
+}
+
+/* NOLINTNEXTLINE(readability-non-const-parameter): the type is libcurl's */
+static size_t on_body(char *bytes, size_t size, size_t count, void *easy)
+{
+	struct record_head head = {.type = RECORD_DATA};
+	curl_off_t total = -1;
+
+	(void)curl.easy_getinfo(easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &total);
+	head.size = total > 0 ? (uint64_t)total : 0;
+	for (size_t at = 0; at < count; at += head.len) {
+		head.len = (uint32_t)(count - at < PROGRAM_CHUNK ? count - at : PROGRAM_CHUNK);
+		child_send(head, bytes + at);
+	}
+	return count;
+}
+
+static bool set_options(CURL *easy, const char *url)
+{
+	const long protocols = CURLPROTO_HTTP | CURLPROTO_HTTPS;
+
+#define SET(option, value) (curl.easy_setopt(easy, CURLOPT_##option, value) == CURLE_OK)
+	return SET(URL, url) && SET(PROTOCOLS, protocols) && SET(REDIR_PROTOCOLS, protocols) &&
+	       SET(FOLLOWLOCATION, 1L) && SET(MAXREDIRS, REDIRECTS_MAX) && SET(FAILONERROR, 1L) &&
+	       SET(CONNECTTIMEOUT, STALL_S) && SET(LOW_SPEED_TIME, STALL_S) &&
+	       SET(LOW_SPEED_LIMIT, STALL_BYTES_PER_S) && SET(BUFFERSIZE, (long)PROGRAM_CHUNK) &&
+	       SET(USERAGENT, "blixard/" BLX_VERSION_STRING) && SET(WRITEFUNCTION, on_body) &&
+	       SET(WRITEDATA, easy);
+}
+
+/* A message goes into a record of the cluster. So it is the same for each attempt, and does not
+ * quote the URL, which may have a password. */
+void child_download(const char *url)
+{
+	long status = 0;
+	CURLcode code;
+	CURL *easy;
+
+	if (!load()) {
+		child_fail(RECORD_MISSING, "this host cannot load " SONAME "; install libcurl");
+	}
+	easy = curl.easy_init();
+	code = easy != NULL && set_options(easy, url) ? curl.easy_perform(easy) : CURLE_FAILED_INIT;
+	if (code == CURLE_UNSUPPORTED_PROTOCOL) {
+		child_fail(RECORD_FAILURE, "only HTTP and HTTPS are supported");
+	}
+	if (code != CURLE_OK && code != CURLE_HTTP_RETURNED_ERROR) {
+		child_fail(RECORD_FAILURE, "%s", curl.easy_strerror(code));
+	}
+	(void)curl.easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
+	if (status / 100 != 2) {
+		child_fail(RECORD_FAILURE, "the server has answered with status %ld", status);
+	}
+}

@@ -1,0 +1,8 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* For a build without libcurl. */
+#include "child.h"
+
+void child_download(const char *url)
+{
+	child_fail(RECORD_MISSING, "blixard-helper was built without libcurl");
+}
