@@ -1,0 +1,364 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The mode "programs" on archives that the test makes, and on a web server of its own. As root, the
+test has a mount namespace of its own."""
+import contextlib
+import gzip
+import hashlib
+import http.server
+import io
+import json
+import os
+import pathlib
+import shutil
+import socket
+import stat
+import struct
+import subprocess
+import sys
+import tarfile
+import tempfile
+import threading
+import unittest
+import zipfile
+
+HELPER = os.environ["BLIXARD_HELPER"]
+ENV = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
+MIB = 1 << 20
+
+
+def entry(name, content=b"", **fields):
+    info = tarfile.TarInfo(name)
+    info.size = len(content)
+    for field, value in fields.items():
+        setattr(info, field, value)
+    return info, content
+
+
+def link(name, target, kind=tarfile.SYMTYPE):
+    return entry(name, type=kind, linkname=target)
+
+
+def tar(*entries, mode="w"):
+    out = io.BytesIO()
+    with tarfile.open(fileobj=out, mode=mode) as archive:
+        for info, content in entries:
+            archive.addfile(info, io.BytesIO(content))
+    return out.getvalue()
+
+
+def sha256(package):
+    return hashlib.sha256(package).hexdigest()
+
+
+APP = tar(entry("bin/serve", b"#!/bin/sh\n", mode=0o700), entry("data", bytes(range(256)) * 1024))
+
+
+class Talk:
+    """A connection of the member."""
+
+    def __init__(self, root, **request):
+        self.socket, theirs = socket.socketpair()
+        with theirs:
+            self.process = subprocess.Popen([HELPER, "programs", "--dir", root], stdin=theirs,
+                                            stdout=theirs, env=ENV)
+        self.socket.settimeout(100)
+        self.lines = self.socket.makefile("rb")
+        self.progress = []
+        self.socket.sendall(json.dumps(request).encode() + b"\n")
+
+    def answer(self):
+        while "progress" in (line := json.loads(self.lines.readline())):
+            self.progress.append(line["progress"])
+        return line
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.lines.close()
+        self.socket.close()
+        assert self.process.wait(100) == 0
+
+
+class Store(unittest.TestCase):
+    def setUp(self):
+        os.umask(0o022)
+        temporary = tempfile.TemporaryDirectory()
+        self.addCleanup(temporary.cleanup)
+        self.root = pathlib.Path(temporary.name).resolve()
+        self.store = self.root / "var/lib/blixard-programs"
+        self.units = self.root / "run/systemd/transient"
+        for path in self.store, self.units, self.root / "etc":
+            path.mkdir(parents=True)
+        (self.root / "etc/blixard.units").write_text("trust cluster\n")
+
+    def ask(self, verb, package, **fields):
+        with Talk(self.root, verb=verb, sha256=sha256(package), **fields) as talk:
+            return talk.answer()
+
+    def receive(self, package, sent=None, **fields):
+        """Sends other bytes than the package if sent is given, and cuts the stream behind them."""
+        with Talk(self.root, verb="receive", sha256=sha256(package), **fields) as talk:
+            answer = talk.answer()
+            if answer["code"] != "BLX_OK":
+                return answer
+            self.offset = answer["size"]
+            with contextlib.suppress(ConnectionError):
+                talk.socket.sendall(struct.pack("<Q", len(package)) + (sent or package)[self.offset:])
+            if sent is not None and len(sent) < len(package):
+                talk.socket.shutdown(socket.SHUT_WR)
+            return talk.answer()
+
+    def install(self, package, **fields):
+        self.says(self.receive(package, **fields), "BLX_OK")
+        return self.store / sha256(package) / "files"
+
+    def says(self, answer, code, *texts):
+        self.assertEqual(answer["code"], code, answer)
+        for text in texts:
+            self.assertIn(text, answer["message"])
+
+    def listed(self):
+        with Talk(self.root, verb="list") as talk:
+            self.says(talk.answer(), "BLX_OK")
+            return {found.pop("sha256"): found for found in talk.progress}
+
+    def entries(self):
+        return sorted(set(os.listdir(self.store)) - {".lock"})
+
+    def refuses(self, package, text, code="BLX_EINVAL"):
+        before = self.entries()
+        self.says(self.receive(package), code, text)
+        self.assertEqual(self.entries(), before)
+        self.assertEqual(sorted(os.listdir(self.root)), ["etc", "run", "var"])
+        self.assertEqual(os.listdir(self.store.parent), [self.store.name])
+
+
+class Archives(Store):
+    def test_files_are_read_only_and_lose_their_owner(self):
+        files = self.install(tar(
+            entry("./", type=tarfile.DIRTYPE, mode=0o700), entry("./bin//serve", b"x", mode=0o770, uid=7),
+            entry("bin", type=tarfile.DIRTYPE, mode=0o2777), entry("lib/\u00e4", b"y", mode=0o600),
+            link("bin/lib", "../lib"), link("bin/again", "bin/serve", tarfile.LNKTYPE)))
+
+        found = {str(path.relative_to(files.parent)): stat.filemode(path.lstat().st_mode)
+                 for path in [files.parent, *files.parent.rglob("*")]}
+        self.assertEqual(found, {
+            ".": "drwxr-xr-x", "package": "-r--r--r--", "files": "drwxr-xr-x", "files/bin": "drwxr-xr-x",
+            "files/bin/serve": "-r-xr-xr-x", "files/bin/again": "-r-xr-xr-x", "files/bin/lib": "lrwxrwxrwx",
+            "files/lib": "drwxr-xr-x", "files/lib/\u00e4": "-r--r--r--"})
+        self.assertEqual((files / "bin/lib/\u00e4").read_bytes(), b"y")
+        self.assertEqual((files / "bin/serve").stat().st_uid, os.geteuid())
+
+    def test_each_format_is_unpacked(self):
+        zipped = io.BytesIO()
+        with zipfile.ZipFile(zipped, "w", zipfile.ZIP_DEFLATED) as archive:
+            archive.writestr("\u00e4", "x")
+        for package in [zipped.getvalue(), *(tar(entry("\u00e4", b"x"), mode="w:" + kind)
+                                             for kind in ("gz", "bz2", "xz"))]:
+            self.assertEqual((self.install(package) / "\u00e4").read_bytes(), b"x")
+
+    def test_nothing_leaves_the_directory(self):
+        for entries, text in [
+                ([entry("../x")], 'path "../x" leaves'), ([entry(f"{self.root}/x")], "leaves"),
+                ([entry("a/../../x")], "leaves"), ([link("a", str(self.root))], "leaves"),
+                ([link("a/b", "../..")], 'link "a/b" to "../.." leaves'),
+                ([link("here", "."), link("up", "here/..")], "may leave"),
+                ([link("here", "."), link("here/up", "..")], "leads through"),
+                ([link("a", "b"), entry("a", b"x")], "twice"),
+                ([link("a", "../package", tarfile.LNKTYPE)], "leaves"),
+                ([link("a/b", ".."), link("c", "a/b", tarfile.LNKTYPE)], "no earlier file")]:
+            self.refuses(tar(*entries), text)
+
+    def test_devices_and_set_id_bits_are_refused(self):
+        for kind in tarfile.CHRTYPE, tarfile.BLKTYPE, tarfile.FIFOTYPE:
+            self.refuses(tar(entry("a", type=kind)), '"a" is a device, a pipe or a socket')
+        for mode in 0o4755, 0o2755:
+            self.refuses(tar(entry("a", mode=mode)), '"a" is set-user-ID or set-group-ID')
+
+    def test_damaged_and_empty_archives_are_refused(self):
+        for package in APP[:100000], gzip.compress(APP)[:400], b"<html>Not found</html>", b"":
+            self.refuses(package, "no valid tar or zip archive")
+        self.refuses(tar(), "has no file")
+
+    def test_limits(self):
+        self.install(tar(entry("a/" * 63 + "a")))
+        self.refuses(tar(entry("a/" * 64 + "a")), "more than 64 levels", "BLX_ETOOBIG")
+        self.refuses(tar(entry("/".join(["a" * 204] * 5))), "more than 1023 bytes", "BLX_ETOOBIG")
+        self.refuses(tar(entry("a" * 256)), "a name with more than 255", "BLX_ETOOBIG")
+        self.refuses(entry("a", size=(8 << 30) + 1)[0].tobuf() + APP, "more than 8 GiB", "BLX_ETOOBIG")
+        with Talk(self.root, verb="receive", sha256=sha256(APP)) as talk:
+            talk.answer()
+            talk.socket.sendall(struct.pack("<Q", (4 << 30) + 1))
+            self.says(talk.answer(), "BLX_ETOOBIG", "more than 4 GiB")
+
+    def test_the_limit_of_entries(self):
+        thousand = gzip.compress(entry(".", type=tarfile.DIRTYPE)[0].tobuf() * 1000)
+        self.refuses(thousand * 201, "more than 200000 files", "BLX_ETOOBIG")
+
+
+class Transfers(Store):
+    def test_a_wrong_checksum_names_both(self):
+        other = APP[:-1] + b"x"
+        self.says(self.receive(APP, other), "BLX_ECORRUPT", f"expected {sha256(APP)}, got {sha256(other)}")
+        self.assertEqual(self.entries(), [])
+
+    def test_a_cut_transfer_leaves_no_program_and_is_resumed(self):
+        self.says(self.receive(APP, APP[:140000]), "BLX_ECANCELED", f"cut after 131072 of {len(APP)} bytes")
+        self.assertEqual(self.entries(), [sha256(APP) + ".part"])
+        self.assertFalse(self.listed()[sha256(APP)]["whole"])
+
+        self.install(APP)
+        self.assertEqual(self.offset, 131072)
+        self.assertEqual(self.listed(), {sha256(APP): {"whole": True, "size": len(APP)}})
+        self.says(self.receive(APP), "BLX_EEXIST")
+
+    def test_what_a_crash_or_an_operator_leaves_is_mended(self):
+        files = self.install(APP)
+        (files / "data").unlink()
+        files.parent.rename(f"{files.parent}.part")  # as in the middle of the unpacking
+        self.assertTrue((self.install(APP) / "data").exists())
+        self.assertEqual(self.offset, len(APP))
+
+        shutil.rmtree(files)
+        self.assertFalse(self.listed()[sha256(APP)]["whole"])
+        self.assertTrue((self.install(APP) / "data").exists())
+
+    def test_a_second_transfer_waits_for_the_first(self):
+        with Talk(self.root, verb="receive", sha256=sha256(APP)) as first:
+            first.answer()
+            with Talk(self.root, verb="receive", sha256=sha256(APP)) as second:
+                self.assertIn(b"progress", second.lines.readline())
+                first.socket.sendall(struct.pack("<Q", len(APP)) + APP)
+                self.says(first.answer(), "BLX_OK")
+                self.says(second.answer(), "BLX_EEXIST")
+
+    def test_a_package_is_sent_from_an_offset(self):
+        self.says(self.ask("send", APP), "BLX_ENOENT")
+        self.install(APP)
+        with Talk(self.root, verb="send", sha256=sha256(APP), offset=5) as talk:
+            self.assertEqual(talk.answer()["size"], len(APP))
+            self.assertEqual(talk.lines.read(), APP[5:])
+
+    def test_the_list_of_the_host_must_allow_programs(self):
+        (self.root / "etc/blixard.units").write_text("unit a.service\n")
+        self.refuses(APP, "allows no delivered programs", "BLX_EPERM")
+        self.says(self.ask("download", APP, url="unused"), "BLX_EPERM")
+
+    def test_a_request_names_no_other_path(self):
+        for verb in "send", "receive", "remove":
+            with Talk(self.root, verb=verb, sha256="../" + "0" * 61) as talk:
+                self.says(talk.answer(), "BLX_EINVAL", "64 hex digits")
+        self.says(self.receive(b"x", names="../y"), "BLX_EINVAL", "invalid name")
+        self.assertEqual(self.entries(), [])
+
+    def test_a_full_disk_keeps_its_reserve_and_the_other_programs(self):
+        if "BLX_OWN_MOUNTS" not in os.environ:
+            self.skipTest("mounts need root")
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=4m,nr_inodes=100,mode=755", "disk", self.store],
+                       check=True)
+        self.addCleanup(subprocess.run, ["umount", self.store], check=True)
+        files = self.install(APP)
+
+        self.refuses(tar(entry("a", bytes(3 * MIB))), "less than 1 MiB free", "BLX_ENOSPC")
+        self.refuses(tar(*(entry(name, bytes(MIB)) for name in "abc"), mode="w:gz"), "too full", "BLX_ENOSPC")
+        self.refuses(tar(*(entry(str(i)) for i in range(80))), "too few free inodes", "BLX_ENOSPC")
+        self.assertEqual((files / "bin/serve").read_bytes(), b"#!/bin/sh\n")
+
+
+class Removal(Store):
+    def test_an_upload_is_spared_for_an_hour(self):
+        files = self.install(APP, upload=True)
+        for _ in range(2):
+            self.says(self.ask("remove", APP), "BLX_EINUSE", "uploaded")
+            os.utime(files.parent / "uploaded", (1, 1))
+            self.says(self.receive(APP, upload=True), "BLX_EEXIST")
+        os.utime(files.parent / "uploaded", (1, 1))
+        self.says(self.ask("remove", APP), "BLX_OK")
+        self.assertEqual(self.entries(), [])
+
+    def test_the_program_of_a_unit_stays(self):
+        (self.units / "a.service").write_text(f"[Service]\nWorkingDirectory={self.install(APP)}\n")
+        self.says(self.ask("remove", APP), "BLX_EINUSE", "a.service")
+        (self.units / "a.service").unlink()
+        for _ in range(2):
+            self.says(self.ask("remove", APP), "BLX_OK")
+        self.assertEqual(self.entries(), [])
+
+    def test_the_rest_of_a_transfer_is_removed(self):
+        self.receive(APP, APP[:100000])
+        self.says(self.ask("remove", APP), "BLX_OK")
+        self.assertEqual(self.entries(), [])
+
+
+class Server(http.server.BaseHTTPRequestHandler):
+    may_end = threading.Event()
+
+    def do_GET(self):
+        moved = {"/moved": "/app", "/to-file": "file:///dev/null"}.get(self.path)
+        body = b"#!/bin/sh\n" if self.path == "/script" else APP
+        self.send_response(302 if moved else 404 if self.path == "/missing" else 200)
+        self.send_header(*(("Location", moved) if moved else ("Content-Length", len(body))))
+        self.end_headers()
+        with contextlib.suppress(ConnectionError):
+            self.wfile.write(b"" if moved else body[:100000] if self.path in ("/cut", "/slow") else body)
+        if self.path == "/slow":
+            self.may_end.wait(100)
+
+    def log_message(self, *_):
+        pass
+
+
+@unittest.skipUnless(os.environ.get("HAS_CURL", "true") == "true", "the build has no libcurl")
+class Downloads(Store):
+    @classmethod
+    def setUpClass(cls):
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Server)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        cls.addClassCleanup(server.server_close)
+        cls.addClassCleanup(server.shutdown)
+        cls.url = f"http://127.0.0.1:{server.server_port}"
+
+    def test_a_tar_behind_a_redirect_is_unpacked_whatever_its_name(self):
+        self.says(self.ask("download", APP, url=self.url + "/moved", names="moved"), "BLX_OK")
+        self.assertEqual(sorted(os.listdir(self.store / sha256(APP) / "files")), ["bin", "data"])
+
+    def test_another_file_is_executable_under_each_of_its_names(self):
+        script = b"#!/bin/sh\n"
+        self.says(self.ask("download", script, url=self.url + "/script", names="a"), "BLX_OK")
+        self.says(self.ask("download", script, url=self.url + "/missing", names="a/b"), "BLX_EEXIST")
+        self.assertIn(self.listed()[sha256(script)]["names"], ("a/b", "b/a"))
+        self.assertEqual(stat.filemode((self.store / sha256(script) / "files/b").stat().st_mode), "-r-xr-xr-x")
+
+    def test_failures(self):
+        (self.root / "etc/app").write_bytes(APP)
+        self.says(self.ask("download", b"", url=self.url + "/app"), "BLX_ECORRUPT", sha256(b""), sha256(APP))
+        for url, text in [(self.url + "/missing", "status 404"), (self.url + "/to-file", "only HTTP"),
+                          (f"file://{self.root}/etc/app", "only HTTP")]:
+            self.says(self.ask("download", APP, url=url), "BLX_EFAILED", text)
+        self.assertEqual(self.entries(), [])
+
+    def test_a_node_continues_a_download_that_was_cut(self):
+        self.says(self.ask("download", APP, url=self.url + "/cut"), "BLX_EFAILED", "partial file")
+        self.install(APP)
+        self.assertEqual(self.offset, 100000)
+
+    def test_the_download_has_no_privileges_and_reports_progress(self):
+        self.addCleanup(Server.may_end.set)
+        with Talk(self.root, verb="download", sha256=sha256(APP), url=self.url + "/slow") as talk:
+            while json.loads(talk.lines.readline())["progress"] != {"done": 100000, "size": len(APP)}:
+                pass
+            pid = talk.process.pid
+            child = pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().strip()
+            status = pathlib.Path(f"/proc/{child}/status").read_text()
+            self.assertIn("Uid:" + f"\t{os.geteuid() or 65534}" * 4, status)
+            self.assertIn("CapEff:\t0000000000000000", status)
+        self.assertFalse(pathlib.Path(f"/proc/{child}").exists())
+
+
+UNSHARE = ["unshare", "--mount", "--propagation", "private"]
+if os.geteuid() == 0 and "BLX_OWN_MOUNTS" not in os.environ and \
+        subprocess.run([*UNSHARE, "true"], check=False).returncode == 0:
+    os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, "-B", *sys.argv],
+               {**os.environ, "BLX_OWN_MOUNTS": "1"})
+unittest.main()
