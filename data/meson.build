@@ -14,6 +14,7 @@ if dep_systemd.found()
   foreach unit : ['blixard.service', 'blixard-agentd.service', 'blixard-agentd.socket',
     'blixard-drbd@.service', 'blixard-drbd-monitor@.service',
     'blixard-data.socket', 'blixard-data@.service', 'blixard-logs.socket', 'blixard-logs@.service',
+    'blixard-programs.socket', 'blixard-programs@.service',
     'blixard-vm.socket', 'blixard-vm@.service', 'blixard-gates.service', 'microvm@.service']
     configure_file(input: unit, output: unit, command: [sed, unit_paths, '@INPUT@'], capture: true,
       install_dir: prefix / get_option('systemdsystemunitdir'))

@@ -138,6 +138,7 @@ in
     systemd.sockets.blixard-agentd.wantedBy = [ "sockets.target" ];
     systemd.sockets.blixard-data.wantedBy = [ "sockets.target" ];
     systemd.services."blixard-data@".path = lib.optional copiesData pkgs.rsync;
+    systemd.sockets.blixard-programs.wantedBy = [ "sockets.target" ];
     systemd.sockets.blixard-logs.wantedBy = [ "sockets.target" ];
     systemd.services.blixard = {
       wantedBy = [ "multi-user.target" ];

@@ -12,7 +12,7 @@ BuildRequires:  gcc, meson, ninja-build, pkgconf, systemd-rpm-macros
 BuildRequires:  pkgconfig(raft), pkgconfig(libuv), pkgconfig(sqlite3), pkgconfig(jansson)
 BuildRequires:  pkgconfig(openssl) >= 3.0, pkgconfig(libsystemd), pkgconfig(libmicrohttpd), pkgconfig(ncursesw)
 BuildRequires:  pkgconfig(yaml-0.1), pkgconfig(ldns), pkgconfig(libmnl), pkgconfig(libcurl)
-BuildRequires:  pkgconfig(libedit)
+BuildRequires:  pkgconfig(libedit), pkgconfig(libarchive)
 Requires:       libmicrohttpd%{?_isa}
 Recommends:     libcurl%{?_isa}
 
@@ -42,6 +42,7 @@ libblixard-compat builds programs for release 0.0.
 %package -n blixard
 Summary:        Replicated store and service placement for small clusters
 Requires:       %{name}%{?_isa} = %{version}-%{release}
+Requires:       libarchive%{?_isa}
 Recommends:     rsync >= 3.2.4
 
 %description -n blixard

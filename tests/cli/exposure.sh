@@ -13,3 +13,4 @@ systemd-analyze security --offline=true --threshold=15 "$data/blixard.service" |
 systemd-analyze security --offline=true --threshold=20 "$data/blixard-agentd.service" | tail -n 1
 systemd-analyze security --offline=true --threshold=25 "$data/blixard-vm@.service" | tail -n 1
 systemd-analyze security --offline=true --threshold=35 "$data/blixard-data@.service" | tail -n 1
+systemd-analyze security --offline=true --threshold=30 "$data/blixard-programs@.service" | tail -n 1

@@ -33,11 +33,22 @@ host_data_socket() { # I
 	ln -sf ../blixard-data.socket "$units/sockets.target.wants/"
 }
 
+# The same for "blixard-helper programs". /var is an overlay, so a host boots with an empty store.
+host_programs_socket() { # I
+	local units=$dir/h$1/units from=$rig/../../../data
+	local helper=${BLIXARD_HELPER:-${BLIXARD%/cli/*}/daemons/helper/blixard-helper}
+	sed /^SocketUser=/d "$from/blixard-programs.socket" >"$units/blixard-programs.socket"
+	sed "s|^ExecStart=/usr/sbin/blixard-helper|ExecStart=$helper|; /^ProtectHome=/d" \
+		"$from/blixard-programs@.service" >"$units/blixard-programs@.service"
+	ln -sf ../blixard-programs.socket "$units/sockets.target.wants/"
+}
+
 host_unit() { # I ARGUMENT...: the member of the host, as a unit that is there at boot
 	local i=$1
 	shift
 	mkdir -p "$dir/h$i/units/multi-user.target.wants"
 	host_data_socket "$i"
+	host_programs_socket "$i"
 	cat >"$dir/h$i/units/blixard.service" <<-UNIT
 		[Unit]
 		After=dbus.service dbus.socket

@@ -20,6 +20,7 @@ NAMES = {
     "ldns": ("libldns-dev", "pkgconfig(ldns)", "ldns", "ldns-dev"),
     "yaml-0.1": ("libyaml-dev", "pkgconfig(yaml-0.1)", "libyaml", "yaml-dev"),
     "libcurl": ("libcurl4-openssl-dev", "pkgconfig(libcurl)", "curl", "curl-dev"),
+    "libarchive": ("libarchive-dev", "pkgconfig(libarchive)", "libarchive", None),
     "ncursesw": ("libncurses-dev", "pkgconfig(ncursesw)", "ncurses", "ncurses-dev"),
     "libedit": ("libedit-dev", "pkgconfig(libedit)", "libedit", "libedit-dev"),
     "libmnl": ("libmnl-dev", "pkgconfig(libmnl)", "libmnl", None),

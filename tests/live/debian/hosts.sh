@@ -21,12 +21,13 @@ mkdir -m 755 "$dir/shared"
 
 # The libraries that the programs need and the system lacks come from this machine.
 debian_install_programs() { # DISK
-	local library http
-	http=$(PATH=$PATH:/sbin ldconfig -p | awk '$1 == "libmicrohttpd.so.12" && !seen++ { print $NF }')
+	local library lazy
+	mapfile -t lazy < <(PATH=$PATH:/sbin ldconfig -p |
+		awk '$1 ~ /^(libmicrohttpd.so.12|libarchive.so.13)$/ && !seen[$1]++ { print $NF }')
 	install -D "$BLIXARD" "$1/usr/bin/blixard"
 	[ ! -e "$BLIXARD-guard" ] || install -D "$BLIXARD-guard" "$1/usr/bin/blixard-guard"
 	install -D "$AGENTD" "$1/usr/sbin/blixard-agentd"
-	for library in $http $(ldd "$BLIXARD" "$AGENTD" ${http:+"$http"} | awk '$2 == "=>" { print $3 }' | sort -u); do
+	for library in "${lazy[@]}" $(ldd "$BLIXARD" "$AGENTD" "${lazy[@]}" | awk '$2 == "=>" { print $3 }' | sort -u); do
 		[ -e "$debian$library" ] || install -D -t "$1/usr/lib" "$library"
 	done
 }
@@ -35,7 +36,7 @@ host_unit() { # I
 	local disk=$dir/h$1/disk
 	debian_install_programs "$disk"
 	install -D -m 644 -t "$disk/usr/lib/systemd/system" "$data"/blixard{,-agentd}.service \
-		"$data/blixard-agentd.socket" "$data"/blixard-data{.socket,@.service}
+		"$data/blixard-agentd.socket" "$data"/blixard-{data,programs}{.socket,@.service}
 	[ -z "${BLIXARD_HELPER:-}" ] || install -D "$BLIXARD_HELPER" "$disk/usr/sbin/blixard-helper"
 	sed -i 's|^ExecStart=.*|& --guard /usr/bin/blixard|' \
 		"$disk/usr/lib/systemd/system/blixard-agentd.service" # the build may have another prefix
