@@ -47,6 +47,11 @@ struct blx__group *blx__node_group(struct blx__node *node)
 	return node->group;
 }
 
+uint64_t blx__node_uploads(const struct blx__node *node)
+{
+	return node->channels.uploads;
+}
+
 const char *blx__node_vm_socket(const struct blx__node *node)
 {
 	return node->channels.vm_socket;

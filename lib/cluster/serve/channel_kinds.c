@@ -2,6 +2,7 @@
 #include "cluster/serve/channel_kinds.h"
 
 #include "cluster/group/group.h"
+#include "cluster/serve/channel_programs.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "store/kv/json.h"
@@ -133,6 +134,11 @@ static const struct kind {
 					     .is_logged = true, .is_two_way = true,
 					     .needs_rest = true},
 		BLX_RECORD_VM, add_disk},
+	/* channel_programs.c has their rights and requests. */
+	[BLX__CHANNEL_PROGRAM_READ] = {{"read the program of", "send", BLX__RIGHT_ADMIN,
+		.socket = BLX__PROGRAMS_SOCKET}},
+	[BLX__CHANNEL_PROGRAM_WRITE] = {{"upload the program of", "receive", BLX__RIGHT_SVC,
+		.is_logged = true, .is_two_way = true, .socket = BLX__PROGRAMS_SOCKET}},
 };
 
 const struct blx__channel_row *blx__channel_row(uint8_t kind)
@@ -159,13 +165,15 @@ int blx__channel_permit(struct blx__group *group, const struct blx__channel_spec
 
 	PRE(row != NULL);
 
-	rv = key_of(spec, &key, error);
+	rv = blx__channel_is_of_program(spec) ? 0 : key_of(spec, &key, error);
 	if (rv != 0) {
 		return rv;
 	}
 	blx__permit_begin(blx__group_machine(group), subject, &permit);
-	if (permit.pass.is_bound &&
-		!blx__pass_allows(&permit.pass, row->right, key.bytes, key.len)) {
+	if (blx__channel_is_of_program(spec)) {
+		rv = blx__channel_program_permit(&permit.pass, spec, subject, error);
+	} else if (permit.pass.is_bound &&
+		   !blx__pass_allows(&permit.pass, row->right, key.bytes, key.len)) {
 		rv = blx__access_refuse(subject, row->right, key.bytes, key.len, error);
 	}
 	blx__permit_end(&permit);
@@ -232,7 +240,7 @@ static int write_line(const struct source *source, struct blx__buf *line, blx_er
 	return blx__buf_ok(line) ? 0 : BLX_ENOMEM;
 }
 
-int blx__channel_compose(struct blx__group *group, const struct blx__channel_spec *spec,
+static int compose_of_record(struct blx__group *group, const struct blx__channel_spec *spec,
 	struct blx__buf *line, blx_error *error)
 {
 	BLX__CLEANUP_FREE void *record =
@@ -244,4 +252,11 @@ int blx__channel_compose(struct blx__group *group, const struct blx__channel_spe
 		rv = write_line(&source, line, error);
 	}
 	return rv == BLX_ENOMEM ? blx__error_set(error, rv, "out of memory") : rv;
+}
+
+int blx__channel_compose(struct blx__group *group, const struct blx__channel_spec *spec,
+	struct blx__buf *line, blx_error *error)
+{
+	return blx__channel_is_of_program(spec) ? blx__channel_program_compose(spec, line, error)
+						: compose_of_record(group, spec, line, error);
 }

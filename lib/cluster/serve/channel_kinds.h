@@ -24,7 +24,8 @@ struct blx__channel_row {
 	/* The client may write. A VM has one such channel of each kind at a member, so that the
 	 * channel of a dead client does not block the next client. */
 	bool is_two_way;
-	bool needs_rest; /* ends as soon as its request could no longer be composed */
+	bool needs_rest;    /* ends as soon as its request could no longer be composed */
+	const char *socket; /* of its helper; NULL: one that the options of the member name */
 };
 
 /* Returns NULL for a kind that this version does not know. */

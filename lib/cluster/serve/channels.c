@@ -69,6 +69,7 @@ static void sweep(struct blx__channels *channels)
 
 		if (channel->state == CLOSING && channel->relay.stream == NULL) {
 			blx__list_remove(link);
+			channels->uploads += channel->spec.kind == BLX__CHANNEL_PROGRAM_WRITE;
 			blx__relay_finish(&channel->relay);
 			blx__free(channel);
 		}
@@ -171,7 +172,7 @@ static int check_room(
 	return 0;
 }
 
-/* Cuts the older channels of the same kind and name. */
+/* Cuts the older channels of the same kind, name and program. */
 static void take_over(struct blx__channels *channels, const struct channel *newer)
 {
 	char who[BLX__SUBJECT_TEXT_SIZE];
@@ -184,7 +185,8 @@ static void take_over(struct blx__channels *channels, const struct channel *newe
 		struct channel *channel = channel_of(link);
 
 		if (channel->state == OPEN && channel->spec.kind == newer->spec.kind &&
-			strcmp(channel->spec.name, newer->spec.name) == 0) {
+			strcmp(channel->spec.name, newer->spec.name) == 0 &&
+			strcmp(channel->spec.digest, newer->spec.digest) == 0) {
 			cut(channel, CUT, BLX_EINUSE, text);
 		}
 	}
@@ -239,7 +241,7 @@ static int start(struct blx__channels *channels, const struct blx__subject *subj
 		log_opened(channels, channel);
 	}
 	blx__list_push_back(&channels->all, &channel->link);
-	blx__relay_open(&channel->relay, env, path, line);
+	blx__relay_open(&channel->relay, env, row->socket != NULL ? row->socket : path, line);
 	return 0;
 }
 

@@ -24,6 +24,9 @@ void blx__channel_ask_put(struct blx__buf *buf, const struct blx__channel_ask *a
 		blx__put_text(buf, ask->spec.name);
 		blx__put_u32(buf, ask->spec.number);
 		blx__put_u64(buf, ask->spec.amount);
+		if (blx__channel_is_of_program(&ask->spec)) {
+			blx__put_text(buf, ask->spec.digest);
+		}
 	} else if (ask->step == BLX__CHANNEL_READ) {
 		blx__put_u64(buf, ask->offset);
 		blx__put_u32(buf, ask->wait_ms);
@@ -40,7 +43,11 @@ static bool get_spec(struct blx__reader *reader, struct blx__channel_spec *spec)
 	blx__get_text_into(reader, spec->name, sizeof spec->name);
 	spec->number = blx__get_u32(reader);
 	spec->amount = blx__get_u64(reader);
-	return spec->amount <= INT64_MAX;
+	if (blx__channel_is_of_program(spec)) {
+		blx__get_text_into(reader, spec->digest, sizeof spec->digest);
+	}
+	return spec->amount <= INT64_MAX &&
+	       (!blx__channel_is_of_program(spec) || blx__digest_is_valid(spec->digest));
 }
 
 static bool get_step(struct blx__reader *reader, struct blx__channel_ask *ask)

@@ -25,6 +25,9 @@
 /* Maximum length of a line of the helper's protocol, with its newline. */
 #define BLX__CHANNEL_LINE_MAX 16384
 
+/* Of "blixard-helper programs". */
+#define BLX__PROGRAMS_SOCKET "/run/blixard-programs.socket"
+
 /* The numbers of these enums go over the wire. */
 enum blx__channel_step {
 	BLX__CHANNEL_OPEN = 1,
@@ -38,12 +41,12 @@ enum blx__channel_kind {
 	BLX__CHANNEL_VM_LOGS = 2,      /* likewise */
 	BLX__CHANNEL_INSPECT = 3,
 	BLX__CHANNEL_CONSOLE = 4,
-	BLX__CHANNEL_BALLOON = 5,       /* amount: MiB */
-	BLX__CHANNEL_DISK_READ = 6,     /* number: index in the record's disks */
-	BLX__CHANNEL_DISK_WRITE = 7,    /* number: likewise; amount: size of the image */
-	BLX__CHANNEL_EXEC = 8,          /* request/exec.h */
-	BLX__CHANNEL_PROGRAM_READ = 9,  /* amount: offset in the package */
-	BLX__CHANNEL_PROGRAM_WRITE = 10 /* amount: size of the package */
+	BLX__CHANNEL_BALLOON = 5,      /* amount: MiB */
+	BLX__CHANNEL_DISK_READ = 6,    /* number: index in the record's disks */
+	BLX__CHANNEL_DISK_WRITE = 7,   /* number: likewise; amount: size of the image */
+	BLX__CHANNEL_EXEC = 8,         /* request/exec.h */
+	BLX__CHANNEL_PROGRAM_READ = 9, /* amount: offset in the package */
+	BLX__CHANNEL_PROGRAM_WRITE = 10
 };
 
 enum blx__channel_flags {
@@ -61,6 +64,11 @@ struct blx__channel_spec {
 	uint64_t amount;               /* at most INT64_MAX */
 	char digest[BLX__DIGEST_SIZE]; /* of a program; empty for other kinds */
 };
+
+static inline bool blx__channel_is_of_program(const struct blx__channel_spec *spec)
+{
+	return spec->kind == BLX__CHANNEL_PROGRAM_READ || spec->kind == BLX__CHANNEL_PROGRAM_WRITE;
+}
 
 struct blx__channel_ask {
 	uint64_t min_revision; /* the replicas must have reached it */

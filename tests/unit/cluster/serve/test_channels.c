@@ -640,3 +640,44 @@ Test(channels, the_log_names_the_subject_of_a_console, .init = begin, .fini = en
 	blx_log_set(BLX_LOG_ERROR, NULL, NULL);
 	cr_assert_str_eq(logged, "n1: client:alice at n1 asked to open the console of v");
 }
+
+/* ---- programs -------------------------------------------------------------------------- */
+
+#define DIGEST "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
+
+Test(channels, an_upload_needs_the_right_svc_and_no_record, .init = begin, .fini = end)
+{
+	static const char *const paths[] = {"/:services/new", "/:deployments/new", "/:jobs/new"};
+	struct blx__listener *listener;
+
+	cr_assert_eq(net.net.ops->listen(&net.net, "unix:" BLX__PROGRAMS_SOCKET, on_accept, NULL,
+			     &listener, NULL),
+		0);
+	for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+		allow(paths[i], "write");
+		cr_assert_eq(OPEN(i, PROGRAM_WRITE, "new", .digest = DIGEST), BLX_EPERM);
+		allow(paths[i], "svc");
+		cr_assert_eq(OPEN(i, PROGRAM_WRITE, "web", .digest = DIGEST), BLX_EPERM);
+		cr_assert_eq(OPEN(i, PROGRAM_WRITE, "new", .digest = DIGEST), 0);
+		cr_assert(has_heard(
+			"{\"verb\":\"receive\",\"sha256\":\"" DIGEST "\",\"upload\":true}\n"));
+
+		cr_assert_eq(close_id(i), 0);
+		blx__channels_tick(&channels);
+		cr_assert_eq(channels.uploads, i + 1);
+	}
+	cr_assert_eq(OPEN(9, PROGRAM_WRITE, "new", .digest = "\"}"), BLX_EPROTO);
+	net.net.ops->listener_close(listener);
+}
+
+Test(channels, only_members_and_administrators_read_programs, .init = begin, .fini = end)
+{
+	static const struct blx__subject member = {.kind = BLX__SUBJECT_MEMBER, .name = "n2"};
+
+	allow("/**", "svc");
+	cr_assert_eq(OPEN(1, PROGRAM_READ, "", .digest = DIGEST), BLX_EPERM);
+	asker = &member;
+	cr_assert_eq(OPEN(1, PROGRAM_READ, "", .digest = DIGEST), 0);
+	asker = &root;
+	cr_assert_eq(OPEN(1, PROGRAM_READ, "", .digest = DIGEST), 0);
+}
