@@ -223,6 +223,7 @@ BLX_API void blx_upload_opts_init(blx_upload_opts *opts);
  * Sends the package of a path to one node, and waits until the node has verified and unpacked it.
  * Other nodes fetch it from there once a definition names it. Until then the node keeps it for an
  * hour. Sends nothing that the node has already, so call it again after a failure.
+ * node NULL: the member that the client asks.
  *
  * name is the service, deployment or job that will run the program, and need not exist yet. The
  * call needs the right "svc" at /:services/NAME, /:deployments/NAME or /:jobs/NAME.

@@ -189,8 +189,9 @@ static int read_line(blx_channel *channel, char line[BLX__CHANNEL_LINE_MAX], uin
 	return fail(channel, BLX_EPROTO, "the answer of blixard-helper is too long", error);
 }
 
-int blx__channel_answer(blx_channel *channel, uint64_t until_ns, uint64_t *ret_size,
-	char **ret_json, blx_error *error)
+/* extend_ms: the time that is left after a report of progress; 0: the deadline stays. */
+static int read_answer(blx_channel *channel, uint64_t until_ns, uint32_t extend_ms,
+	uint64_t *ret_size, char **ret_json, blx_error *error)
 {
 	BLX__CLEANUP_FREE char *line = blx__malloc(BLX__CHANNEL_LINE_MAX);
 	blx_error why = BLX_ERROR_INIT;
@@ -207,6 +208,7 @@ int blx__channel_answer(blx_channel *channel, uint64_t until_ns, uint64_t *ret_s
 			return rv;
 		}
 		rv = blx__channel_answer_get(line, len, &size, &why);
+		until_ns = extend_ms != 0 ? blx__until_ns(extend_ms) : until_ns;
 	}
 	if (rv != 0) {
 		return fail(channel, rv, why.message, error);
@@ -219,6 +221,18 @@ int blx__channel_answer(blx_channel *channel, uint64_t until_ns, uint64_t *ret_s
 		line = NULL;
 	}
 	return 0;
+}
+
+int blx__channel_answer(blx_channel *channel, uint64_t until_ns, uint64_t *ret_size,
+	char **ret_json, blx_error *error)
+{
+	return read_answer(channel, until_ns, 0, ret_size, ret_json, error);
+}
+
+int blx__channel_await(
+	blx_channel *channel, uint32_t timeout_ms, uint64_t *ret_size, blx_error *error)
+{
+	return read_answer(channel, blx__until_ns(timeout_ms), timeout_ms, ret_size, NULL, error);
 }
 
 /* ---- writing ----------------------------------------------------------------------- */
@@ -292,6 +306,8 @@ int blx__channel_open(blx_client *client, const struct blx__channel_to *to, uint
 	blx__random_bytes(&channel->id, sizeof channel->id);
 	memcpy(channel->node, to->node, strlen(to->node));
 	memcpy(step.spec.name, to->name, strlen(to->name));
+	(void)snprintf(step.spec.digest, sizeof step.spec.digest, "%s",
+		to->digest != NULL ? to->digest : "");
 	(void)snprintf(channel->prefix, sizeof channel->prefix, "%s %s on %s: ", to->what, to->name,
 		to->node);
 	rv = ask_once(channel, &step, blx__left_ms(until_ns), &answer, error);

@@ -17,6 +17,7 @@ struct blx__channel_to {
 	uint8_t flags;
 	uint32_t number;
 	uint64_t amount;
+	const char *digest; /* NULL: none */
 };
 
 /* Opens the channel. The helper's first answer is still to be read. */
@@ -27,6 +28,10 @@ int blx__channel_open(blx_client *client, const struct blx__channel_to *to, uint
  * *ret_json with blx__free(). Both may be NULL. */
 int blx__channel_answer(blx_channel *channel, uint64_t until_ns, uint64_t *ret_size,
 	char **ret_json, blx_error *error);
+
+/* The same for work of any length: the timeout begins again at each report of progress. */
+int blx__channel_await(
+	blx_channel *channel, uint32_t timeout_ms, uint64_t *ret_size, blx_error *error);
 
 /* Reads exactly len bytes. BLX_ESESSION: the stream has ended before. */
 int blx__channel_read_all(

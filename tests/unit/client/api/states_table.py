@@ -24,6 +24,8 @@ SKIPPED = {
     "blx_trigger_run": "runs until it is stopped; tests/unit/client/kit/test_trigger.c does it",
     "blx_secret_key_use": "needs a file with a key; tests/unit/workload/api/test_secret.c does it",
     "blx_secret_key_create": "writes a file; likewise",
+    **dict.fromkeys(("blx_program_digest", "blx_program_upload"),
+                    "needs files; tests/unit/workload/api/test_program.c does it"),
     "blx_allocator_set": "before anything else only",
     "blx_malloc": "needs no member; tests/abi/allocator.c does it",
     "blx_units_open": "waits 5 s for a bus that is not there",

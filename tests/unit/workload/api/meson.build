@@ -16,3 +16,10 @@ foreach name : ['data', 'definition', 'job', 'kinds', 'secret', 'service', 'vm']
     executable('test-kit-' + name, files('test_' + name + '.c'), kwargs: one_args),
     suite: 'unit', timeout: 120)
 endforeach
+
+if with_cli and dep_systemd.found() and dep_archive.found()
+  test('unit-kit-program',
+    executable('test-kit-program', files('test_program.c'), link_args: '-Wl,--wrap=blx__relay_open',
+      kwargs: one_args),
+    env: {'BLIXARD_HELPER': helper_exe.full_path()}, depends: helper_exe, suite: 'unit', timeout: 120)
+endif
