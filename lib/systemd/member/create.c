@@ -95,6 +95,7 @@ static int add_services(const blx_node_opts *opts, blx_node *node, blx_error *er
 	}
 	if (rv == 0) {
 		blx__service_use_units(service, service->owned_units);
+		blx__service_use_programs(service);
 	}
 	return rv;
 }

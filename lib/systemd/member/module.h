@@ -7,6 +7,7 @@
 #define BLX_SERVICE_MODULE_H
 
 #include "systemd/member/data_socket.h"
+#include "systemd/member/programs/store.h"
 #include "workload/member/module.h"
 #include "vm/host/vmm_socket.h"
 
@@ -16,6 +17,7 @@ struct blx__service_module {
 	struct blx__migration_module *migration; /* borrowed */
 	struct blx__vmm_socket helper;
 	struct blx__data_socket data_helper;
+	struct blx__host_programs programs;
 	struct blx__vmm_ports migration_ports; /* set them before the units */
 	struct blx__units *owned_units;        /* destroyed with the module; NULL: none */
 };
@@ -25,5 +27,8 @@ struct blx__service_module *blx__service_add(struct blx__node *node);
 
 /* Makes the member a host that runs services. Borrows the units, which its shutdown closes. */
 void blx__service_use_units(struct blx__service_module *service, struct blx__units *units);
+
+/* Lets that host keep delivered programs, by blixard-helper. */
+void blx__service_use_programs(struct blx__service_module *service);
 
 #endif

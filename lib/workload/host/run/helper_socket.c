@@ -93,6 +93,37 @@ static void on_read(struct blx__stream *stream, const uint8_t *bytes, size_t len
 
 static void on_written(struct blx__stream *stream, void *data)
 {
+	struct blx__helper_talk *talk = data;
+
+	blx__buf_reset(&talk->out);
+	if (!talk->has_ended && talk->request.sent != NULL) {
+		talk->request.sent(talk->request.data);
+	}
+}
+
+struct blx__buf *blx__helper_buffer(struct blx__helper_talk *talk)
+{
+	PRE(!talk->has_ended && talk->out.len == 0);
+
+	return &talk->out;
+}
+
+bool blx__helper_send(struct blx__helper_talk *talk)
+{
+	if (!blx__buf_ok(&talk->out)) {
+		return false;
+	}
+	blx__helper_extend(talk);
+	talk->helper->env->net->ops->write(talk->stream, talk->out.data, talk->out.len);
+	return true;
+}
+
+void blx__helper_extend(struct blx__helper_talk *talk)
+{
+	PRE(!talk->has_ended);
+
+	/* A timer that runs needs no memory. */
+	(void)blx__timer_start_ms(talk->helper->env, &talk->timer, talk->request.timeout_ms);
 }
 
 static void on_close(struct blx__stream *stream, int status, const char *text, void *data)

@@ -29,6 +29,8 @@ struct blx__helper_request {
 	uint64_t timeout_ms;
 	/* Returns true for the last line, and then sets *error unless the request has succeeded. */
 	bool (*take_line)(void *data, const void *line, size_t len, blx_error *error);
+	/* The line, or the bytes of blx__helper_send(), are written. May be NULL. */
+	void (*sent)(void *data);
 	/* BLX_ECONNECT: the helper does not answer. After that and BLX_ETIMEOUT the work may have
 	 * been done. */
 	void (*done)(void *data, const blx_error *error);
@@ -39,6 +41,14 @@ struct blx__helper_request {
  * called inside this function. */
 int blx__helper_ask(struct blx__helper_socket *helper, const struct blx__helper_request *request,
 	struct blx__buf *line, struct blx__helper_talk **ret_talk, blx_error *error);
+
+/* For a verb that reads a stream: after sent(), append at least one byte to the buffer, and send
+ * it. False: the buffer is out of memory. */
+struct blx__buf *blx__helper_buffer(struct blx__helper_talk *talk);
+bool blx__helper_send(struct blx__helper_talk *talk);
+
+/* Lets the timeout of the request begin again. Each send does that too. */
+void blx__helper_extend(struct blx__helper_talk *talk);
 
 /* Ends the talk without done(). */
 void blx__helper_hang_up(struct blx__helper_talk *talk);
