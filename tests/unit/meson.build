@@ -10,7 +10,7 @@ if get_option('b_sanitize') != 'thread'
   folders += ['core/rpc', 'store/kv', 'store/record', 'store/request', 'store/watch', 'cluster/wal',
     'cluster/snapshot', 'cluster/sql', 'cluster/raft', 'cluster/net', 'cluster/group', 'cluster/plan',
     'cluster/serve', 'cluster/region', 'cluster/offline', 'placement', 'workload/leader',
-    'workload/host', 'systemd/agentd']
+    'workload/host', 'systemd/agentd', 'systemd/member']
 endif
 
 # What several test programs share is compiled once. A program takes it by "link_whole: fixtures[NAME]".
