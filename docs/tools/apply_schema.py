@@ -48,6 +48,15 @@ def of_kinds(*kinds: str) -> Json:
     return {"properties": {"kind": {"enum": list(kinds)}}}
 
 
+def file_entry(source: Json, *keys: str) -> Json:
+    """An item of "secrets" or "files": its source, or a mapping that has the source under one of the keys."""
+    return {"type": ["string", "object"], **source, "additionalProperties": False,
+            "if": {"type": "object"}, "then": {"oneOf": [{"required": [key]} for key in keys]},
+            "properties": {**{key: {"type": "string", **source} for key in keys},
+                           "owner": {"type": ["string", "integer"], "description": "USER or USER:GROUP."},
+                           "mode": {"type": ["string", "integer"], "description": "From 0400 to 0644."}}}
+
+
 # What the library checks by code, and the types that a release has published where they differ from
 # those of other such fields. A plain field needs nothing here. A key is OBJECT.FIELD, or OBJECT.
 REFINED: dict[str, Json] = {
@@ -58,8 +67,9 @@ REFINED: dict[str, Json] = {
     "service.address": string(),
     "service.colocation": string(),
     "service.env": {"propertyNames": {"pattern": "^[A-Za-z_][A-Za-z0-9_]*$"}},
-    "service.secrets": {"additionalProperties": {"type": "string"}},
-    "service.files": {"additionalProperties": {"type": "string", "pattern": "^/:files/"}},
+    "service.secrets": {"additionalProperties": file_entry({}, "from")},
+    "service.files": {"additionalProperties": file_entry({"pattern": "^/:files/"}, "from")},
+    "service.file_options": {"additionalProperties": {"type": "string"}},
     "service.enforce": {"type": ["array", "string", "null"], "items": {"enum": ["cpu", "memory"]}},
     "job.calendar": string(),
     "job.timeout": {"type": ["string", "number", "null"]},

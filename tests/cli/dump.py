@@ -76,6 +76,7 @@ class Maker(random.Random):
         return {"manager": "system", "cpu": 1 + self.amount(2**39), "memory": 1 + self.amount(2**39),
                 "env": {name: self.choice(plain) for name in ("NO", "on", "null", "_1")},
                 "secrets": {"1e3": "no", "a.b": "app/007"}, "files": {"true": "/:files/a b"},
+                "file_options": {"true": "owner=0:no,mode=0440", "1e3": self.choice(["mode=600", "owner=010"])},
                 "enforce": self.sample(["cpu", "memory"], self.randint(1, 2))}
 
     def network(self, i):

@@ -67,6 +67,7 @@ NAMES = (
 MEANT = (
     WEB + 'env: {"memory": 1G, MEMORY: 1G, http_proxy: a}\n    ports: {"check": 81, http: 80}',
     WEB + "memory: 1G\n    env: {memory: 1G}",
+    WEB + "secrets: {env: {from: web/env, owner: web}}\n    files: {check: {from: /:files/check, mode: 0440}}",
     WEB + "ports: {check: 81}\n    secrets: {env: web/env}\n    files: {unit: /:files/web/unit}",
     '{"services": {"web": {"memory": null, "env": {"memory": "1G", "A": "${BB}"}, "command": ["/a", "$HOME"]}}}',
     'services: {"check": {command: [/a]}, files: {unit: smb.service}, update: {command: [/a]}, x-ray: {}}',
@@ -93,6 +94,18 @@ class Slips(WithMember):
                 problem, = self.problems(text, "--check")
                 self.assertEqual((problem["severity"], problem["line"]), ("warning", line), problem)
                 self.assertIn(advice, problem["message"])
+
+    def test_a_mistake_in_the_mapping_of_a_file_is_an_error_at_its_line(self):
+        for mapping, line, cause in (("from: /:files/a\n        mode: 4755", 6, "from 0400 to 0644"),
+                                     ("from: /:files/a\n        owner: a b", 6, "USER or USER:GROUP"),
+                                     ("path: a.conf", 5, "unknown key"), ("owner: a", 5, "needs a source"),
+                                     ("from: [/:files/a]", 5, "single value"), ("from: /etc/passwd", 4, "below /:files")):
+            with self.subTest(mapping=mapping):
+                ran = self.blixard("apply", "-", "-o", "json", "--check", code=2,
+                                   stdin=f"{WEB}files:\n      a:\n        {mapping}")
+                problem, = json.loads(ran.out)["problems"]
+                self.assertEqual((problem["severity"], problem["line"]), ("error", line), problem)
+                self.assertIn(cause, problem["message"])
 
     def test_what_is_meant_gets_none(self):
         for text in MEANT:

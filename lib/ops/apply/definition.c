@@ -3,6 +3,7 @@
 
 #include "core/base/spelling/near.h"
 #include "ops/apply/copies.h"
+#include "ops/apply/file_entry.h"
 #include "ops/apply/shape.h"
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
@@ -26,7 +27,8 @@ struct reading {
 	/* The second reading of a definition that is no valid record. It has the library check
 	 * each field alone, to find the line. */
 	bool is_searching;
-	int code; /* of the first error */
+	int code;             /* of the first error */
+	json_t *file_options; /* owned; of the mappings in "secrets" and "files"; NULL: none */
 };
 
 /* ---- messages --------------------------------------------------------------------- */
@@ -323,6 +325,27 @@ static json_t *ports_read(struct reading *reading, const struct node *map)
 	return ports;
 }
 
+static void file_entry_read(
+	struct reading *reading, const char *field, struct node *const pair[2], json_t *strings)
+{
+	struct file_entry entry;
+	const char *fault = blx__file_entry_read(field, pair[1], &entry);
+	const char *name = pair[0]->text;
+
+	if (fault != NULL) {
+		(void)reading_say(reading, BLX_EINVAL, entry.at, field, "%.64s: %s", name, fault);
+		return;
+	}
+	if (reading->file_options == NULL) {
+		reading->file_options = json_object();
+	}
+	if (json_object_set_new(strings, name, json_string(entry.source)) != 0 ||
+		(entry.options[0] != '\0' && json_object_set_new(reading->file_options, name,
+						     json_string(entry.options)) != 0)) {
+		(void)reading_made(reading, NULL);
+	}
+}
+
 /* Values stay as they are written, so that 080 and "no" are strings. */
 static json_t *strings_read(struct reading *reading, const char *field, const struct node *map)
 {
@@ -331,7 +354,9 @@ static json_t *strings_read(struct reading *reading, const char *field, const st
 	for (size_t i = 0; i < map->count; i += 2) {
 		const char *text = blx__node_text(map->items[i + 1]);
 
-		if (text == NULL) {
+		if (map->items[i + 1]->kind == NODE_MAP && blx__field_has_file_entries(field)) {
+			file_entry_read(reading, field, &map->items[i], strings);
+		} else if (text == NULL) {
 			(void)reading_say(reading, BLX_EINVAL, map->items[i], field,
 				"%.64s: must be a string, but is %s%s", map->items[i]->text,
 				blx__node_what(map->items[i + 1]),
@@ -486,11 +511,38 @@ static json_t *map_read(struct reading *reading, json_t *shape, const struct nod
 	return fields;
 }
 
+static void file_options_add(struct reading *reading, json_t *fields, const struct node *map)
+{
+	json_t *options = reading->file_options;
+	size_t errors = reading->syntax->problems->errors;
+	const char *name;
+	json_t *given;
+
+	json_object_foreach(json_object_get(fields, "file_options"), name, given)
+	{
+		if (json_object_get(options, name) != NULL) {
+			(void)reading_say(reading, BLX_EINVAL, map, "file_options",
+				"%.64s: its mapping has options too; keep one of the two", name);
+		} else if (json_object_set(options, name, given) != 0) {
+			(void)reading_made(reading, NULL);
+		}
+	}
+	if (reading->syntax->problems->errors == errors) {
+		object_check(reading, "file_options", options, map);
+	}
+	if (json_object_set(fields, "file_options", options) != 0) {
+		(void)reading_made(reading, NULL);
+	}
+}
+
 /* The definition of a deployment says whether its copies are VMs. */
 static json_t *entry_read(struct reading *reading, json_t *shape, const struct node *map)
 {
 	json_t *fields = map_read(reading, shape, map);
 
+	if (fields != NULL && json_object_size(reading->file_options) > 0) {
+		file_options_add(reading, fields, map);
+	}
 	if (reading->section->record == BLX_RECORD_VM && blx__copies_are_in(map) &&
 		json_object_set_new(fields, "vm", json_true()) != 0) {
 		(void)reading_made(reading, NULL);
@@ -519,6 +571,7 @@ int blx__definition_read(struct syntax *syntax, const struct section *section, j
 		reading.is_searching = true;
 		json_decref(map_read(&reading, shape, pair[1]));
 	}
+	json_decref(reading.file_options);
 	if (rv != 0 && reading.code == 0) {
 		(void)reading_say(&reading, rv, pair[0], NULL, "%s",
 			rv == BLX_ENOMEM ? "out of memory" : why.message);

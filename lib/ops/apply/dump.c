@@ -3,6 +3,7 @@
 
 #include "core/base/error.h"
 #include "ops/apply/copies.h"
+#include "ops/apply/file_entry.h"
 #include "ops/apply/files.h"
 #include "ops/apply/jobs.h"
 #include "ops/apply/nodes.h"
@@ -300,7 +301,9 @@ static json_t *entry_shown(struct desired *desired, const struct section *sectio
 		strcmp(unit + strlen(name), ".service") == 0) {
 		(void)json_object_del(fields, "unit");
 	}
-	shown = shape != NULL && fields != NULL ? fields_shown(shape, fields) : NULL;
+	shown = shape != NULL && fields != NULL && blx__file_entries_show(fields) == 0
+			? fields_shown(shape, fields)
+			: NULL;
 	json_decref(fields);
 	return shown;
 }

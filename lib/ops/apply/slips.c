@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/apply/slips_impl.h"
 
+#include "ops/apply/file_entry.h"
 #include "ops/apply/files.h"
 #include "ops/apply/jobs.h"
 #include "ops/base/json.h"
@@ -89,6 +90,11 @@ static bool fits_only_mapping(const char *field, const json_t *row, const struct
 	bool needs_pairs =
 		blx__field_is(row, "type", "map") || blx__field_is(row, "type", "object");
 
+	if (blx__field_has_file_entries(field) && value->kind == NODE_MAP) {
+		struct file_entry entry;
+
+		return blx__file_entry_read(field, value, &entry) == NULL;
+	}
 	if (strcmp(field, "files") == 0) {
 		return strncmp(value->text, FILES_PREFIX, strlen(FILES_PREFIX)) == 0;
 	}

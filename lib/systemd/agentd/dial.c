@@ -18,6 +18,7 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *peer, void 
 	(void)conn;
 	dial->has_gates = (peer->features & BLX__AGENTD_GATES) != 0;
 	dial->has_inputs = (peer->features & BLX__AGENTD_INPUTS) != 0;
+	dial->has_files = (peer->features & BLX__AGENTD_FILES) != 0;
 	dial->has_rules = (peer->features & BLX__AGENTD_RULES) != 0;
 	dial->has_lists = (peer->features & BLX__AGENTD_LISTS) != 0;
 	dial->has_audits = (peer->features & BLX__AGENTD_AUDITS) != 0;

@@ -31,6 +31,7 @@ struct blx__agentd_dial {
 	struct blx__conn *conn; /* NULL: none; the next try follows */
 	bool has_gates;         /* blixard-agentd has BLX__AGENTD_GATES */
 	bool has_inputs;        /* and BLX__AGENTD_INPUTS */
+	bool has_files;         /* and BLX__AGENTD_FILES */
 	bool has_lists;         /* and BLX__AGENTD_LISTS */
 	bool has_rules;         /* and BLX__AGENTD_RULES */
 	bool has_audits;        /* and BLX__AGENTD_AUDITS */

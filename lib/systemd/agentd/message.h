@@ -33,6 +33,9 @@
 /* A bit of the hello of blixard-agentd: it knows the inputs of a start. */
 #define BLX__AGENTD_INPUTS (UINT64_C(1) << 40)
 
+/* A bit of the hello of blixard-agentd: it knows the options of inputs. */
+#define BLX__AGENTD_FILES (UINT64_C(1) << 33)
+
 /* A bit of the member's hello: it knows BLX__AGENTD_LACKING. */
 #define BLX__AGENTD_LACKS (UINT64_C(1) << 50)
 

@@ -5,6 +5,7 @@
 #include "core/base/buf.h"
 #include "core/base/mem.h"
 #include "core/base/table.h"
+#include "store/record/input/delivery.h"
 #include "store/record/table/names.h"
 #include "systemd/agentd/dial.h"
 #include "systemd/agentd/message.h"
@@ -436,6 +437,16 @@ static void put_call(struct far_units *far, const struct blx__unit_call *call)
 	blx__agentd_put_call(&far->out, &known);
 }
 
+static bool needs_files(const struct blx__unit_call *call)
+{
+	const struct blx__unit_setup *setup = call->setup;
+	struct blx__delivery delivery;
+
+	return setup != NULL && setup->inputs != NULL &&
+	       blx__delivery_decode(setup->inputs, setup->inputs_len, &delivery) == 0 &&
+	       delivery.has_files;
+}
+
 static bool needs_parts(const struct blx__unit_call *call)
 {
 	return call->verb == BLX__UNIT_PREPARE || call->verb == BLX__UNIT_HALT ||
@@ -479,6 +490,10 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 		call_fail(far, item, BLX_EVERSION,
 			"blixard-agentd is too old for env, secrets, files and enforce: restart "
 			"blixard-agentd");
+	} else if (!far->dial.has_files && needs_files(call)) {
+		call_fail(far, item, BLX_EVERSION,
+			"blixard-agentd is too old for owners, modes, templates and reloads: "
+			"restart blixard-agentd");
 	} else if (call->setup != NULL && !far->dial.has_long_commands &&
 		   blx__argv_is_long(call->setup->argv, BLX__SHORT_WORDS_MAX)) {
 		call_fail(far, item, BLX_EVERSION,

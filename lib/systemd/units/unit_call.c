@@ -5,6 +5,7 @@
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_note.h"
+#include "systemd/units/unit_update.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -118,6 +119,7 @@ void blx__doing_finish(struct blx__doing *doing)
 	doing->gating = NULL;
 	blx__unit_gater_reset(&doing->gater);
 	blx__doing_parts_drop(doing);
+	blx__doing_files_drop(doing);
 	blx__unit_reload_drop(&doing->reload);
 	blx__doing_yield(doing);
 	blx__timer_stop(bus->env, &doing->timer);

@@ -7,6 +7,7 @@
 #include "systemd/units/unit_command.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_inputs.h"
+#include "systemd/units/unit_update.h"
 
 static bool has_inputs(const struct blx__doing *doing)
 {
@@ -70,8 +71,32 @@ bool blx__doing_check_strings(struct blx__doing *doing)
 	return error.code == 0;
 }
 
+/* The directory of files changes only if the other inputs could be written too. */
+static int write_inputs(const struct blx__doing *doing, blx_error *error)
+{
+	const struct blx__unit_manager *manager = doing->manager;
+	const char *unit = doing->call->unit;
+	const struct blx__doing_files *files = doing->files;
+	struct blx__files_dir unused;
+	int rv;
+
+	if (!doing->delivery.has_files) {
+		rv = blx__unit_inputs_write(manager, unit, &doing->delivery, error);
+		if (rv == 0) {
+			blx__files_dir_init(&unused, manager->owner->run_dir, manager->name, unit);
+			blx__files_dir_remove(&unused);
+		}
+		return rv;
+	}
+	rv = blx__files_dir_draft(&files->dir, &doing->delivery, files->owners, error);
+	rv = rv != 0 ? rv : blx__unit_inputs_write(manager, unit, &doing->delivery, error);
+	rv = rv != 0 ? rv : blx__files_dir_swap(&files->dir, error);
+	blx__files_dir_settle(&files->dir);
+	return rv;
+}
+
 /* A start without inputs removes those of an earlier start. */
-static void deliver(struct blx__doing *doing)
+static void write_all(struct blx__doing *doing)
 {
 	const struct blx__unit_call *call = doing->call;
 	bool is_installed = call->setup->argv == NULL;
@@ -79,14 +104,8 @@ static void deliver(struct blx__doing *doing)
 	blx_error error = BLX_ERROR_INIT;
 	int rv = 0;
 
-	if (!blx__doing_check_strings(doing)) {
-		return;
-	}
 	if (has_inputs(doing)) {
-		rv = check_delivery(doing, &error);
-		rv = rv != 0 ? rv
-			     : blx__unit_inputs_write(
-				       doing->manager, call->unit, &doing->delivery, &error);
+		rv = write_inputs(doing, &error);
 	} else {
 		blx__unit_inputs_remove(doing->manager, call->unit);
 	}
@@ -103,6 +122,22 @@ static void deliver(struct blx__doing *doing)
 	}
 	doing->is_delivered = true;
 	blx__doing_next(doing);
+}
+
+static void deliver(struct blx__doing *doing)
+{
+	blx_error error = BLX_ERROR_INIT;
+
+	if (!blx__doing_check_strings(doing)) {
+		return;
+	}
+	if (has_inputs(doing) && check_delivery(doing, &error) != 0) {
+		blx__doing_fail(doing, error.code, "%s", error.message);
+	} else if (doing->delivery.has_files) {
+		blx__doing_find_owners(doing, write_all);
+	} else {
+		write_all(doing);
+	}
 }
 
 /* A unit that has started without the cluster, as at a boot, lacks its inputs until a restart. */

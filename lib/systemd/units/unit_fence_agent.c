@@ -6,6 +6,7 @@
  */
 #include "core/os/tls/seal.h"
 #include "store/record/cluster/fence_agent.h"
+#include "systemd/units/input_secret.h"
 #include "systemd/units/unit_inputs.h"
 
 #include <errno.h>

@@ -5,21 +5,17 @@
 #include "core/os/fd.h"
 #include "core/os/text_file.h"
 #include "core/os/tls/seal.h"
-#include "store/record/input/secret.h"
+#include "store/record/input/file_options.h"
+#include "systemd/units/files_dir.h"
+#include "systemd/units/input_secret.h"
 
-#include <blixard/secret.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/magic.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 struct secrets {
-	struct blx__seal_keys *keys; /* owned; NULL: not read yet */
-	char key_file[BLX__INPUTS_PATH_SIZE];
 	struct {
 		uint8_t *value; /* owned */
 		size_t len;
@@ -44,102 +40,50 @@ bool blx__unit_inputs_exist(const struct blx__unit_manager *manager, const char 
 	return access(path, F_OK) == 0;
 }
 
-/* ---- secrets -------------------------------------------------------------------- */
-
-/* A credential of this process comes first, so that systemd can decrypt the file or fetch it from
- * elsewhere. The file is read at each start, so a new key needs no restart. */
-static int read_keys(struct secrets *secrets, blx_error *error)
+char *blx__unit_input_value(const struct blx__delivery *delivery, const struct blx__files_dir *dir,
+	const struct blx__input *variable)
 {
-	const char *dir = secure_getenv("CREDENTIALS_DIRECTORY");
-	char *path = secrets->key_file;
-	blx_error why = BLX_ERROR_INIT;
-	int rv;
-
-	(void)snprintf(path, sizeof secrets->key_file, "%s/blixard.key", dir != NULL ? dir : "");
-	if (dir == NULL || access(path, F_OK) != 0) {
-		(void)snprintf(path, sizeof secrets->key_file, BLX_SECRET_KEY_FILE);
-	}
-	rv = blx__seal_keys_read(path, &secrets->keys, &why);
-	return rv == 0 ? 0
-		       : blx__error_set(error, rv,
-				 "this host has no usable key for secrets: %.200s", why.message);
-}
-
-static int decrypt(struct secrets *secrets, const struct blx__input *input, blx_error *error)
-{
-	BLX__CLEANUP_FREE struct blx__secret *secret = NULL;
-	const struct blx__seal_key *key;
-	int rv = secrets->keys != NULL ? 0 : read_keys(secrets, error);
-
-	if (rv != 0) {
-		return rv;
-	}
-	rv = blx__secret_decode(input->data, input->len, &secret, NULL);
-	key = rv == 0 ? blx__seal_keys_find(secrets->keys, secret->key) : NULL;
-	if (rv == 0 && key == NULL) {
-		return blx__error_set(error, BLX_EPERM,
-			"%.80s lacks the key of the secret %.64s; copy the current file to this "
-			"host",
-			secrets->key_file, input->text);
-	}
-	rv = rv != 0 ? rv
-		     : blx__unseal(key, input->text, secret->sealed,
-			       &secrets->plain[secrets->count].value,
-			       &secrets->plain[secrets->count].len);
-	if (rv != 0) {
-		return blx__error_set(error, rv == BLX_ENOMEM ? rv : BLX_ECORRUPT,
-			"decrypt the secret %.64s: %s", input->text,
-			rv == BLX_ENOMEM ? "out of memory"
-					 : "its record was changed; put it again");
-	}
-	secrets->count++;
-	return 0;
-}
-
-int blx__unit_input_decrypt(
-	const struct blx__input *input, uint8_t **ret_value, size_t *ret_len, blx_error *error)
-{
-	struct secrets secrets = {.keys = NULL};
-	int rv = decrypt(&secrets, input, error);
-
-	blx__seal_keys_free(secrets.keys);
-	if (rv == 0) {
-		*ret_value = secrets.plain[0].value;
-		*ret_len = secrets.plain[0].len;
-	}
-	return rv;
-}
-
-static int check_volatile(int dir_fd, const char *dir, blx_error *error)
-{
-	struct statfs fs;
-
-	return fstatfs(dir_fd, &fs) == 0 &&
-			       (fs.f_type == TMPFS_MAGIC || (uint32_t)fs.f_type == RAMFS_MAGIC)
-		       ? 0
-		       : blx__error_set(error, BLX_EPERM,
-				 "%.120s is not on a tmpfs, and secrets are never written to a "
-				 "disk",
-				 dir);
+	return delivery->has_files ? blx__files_dir_expand(dir, variable->text)
+				   : blx__strdup(variable->text);
 }
 
 /* ---- files ---------------------------------------------------------------------- */
 
 /* In double quotes, systemd takes everything but these four characters literally. */
-static void append_variable(struct blx__buf *text, const struct blx__input *input)
+static void append_variable(struct blx__buf *text, const char *name, const char *value)
 {
-	blx__buf_append(text, input->name, strlen(input->name));
+	blx__buf_append(text, name, strlen(name));
 	blx__buf_append(text, "=\"", 2);
-	for (const char *at = input->text; *at != '\0'; at++) {
+	for (const char *at = value; *at != '\0'; at++) {
 		blx__buf_append(text, "\\", strchr("\"\\`$", *at) != NULL ? 1 : 0);
 		blx__buf_append(text, at, 1);
 	}
 	blx__buf_append(text, "\"\n", 2);
 }
 
+static void append_variables(struct blx__buf *text, const struct blx__delivery *delivery,
+	const struct blx__files_dir *dir)
+{
+	struct blx__reader inputs = delivery->inputs;
+	struct blx__input input;
+
+	if (delivery->has_files) {
+		append_variable(text, BLX__FILES_VARIABLE, dir->path);
+	}
+	while (blx__buf_ok(text) && blx__delivery_next(&inputs, &input)) {
+		BLX__CLEANUP_FREE char *value = NULL;
+
+		if (input.kind == BLX__INPUT_ENV) {
+			value = blx__unit_input_value(delivery, dir, &input);
+			append_variable(text, input.name, value != NULL ? value : "");
+			text->failed |= value == NULL;
+		}
+	}
+}
+
 /* Returns 0 or a negative errno. The environment comes last, and marks the files as complete. */
-static int write_files(
-	int dir_fd, const struct blx__delivery *delivery, const struct secrets *secrets)
+static int write_files(int dir_fd, const struct blx__delivery *delivery,
+	const struct secrets *secrets, const struct blx__files_dir *files)
 {
 	struct blx__reader inputs = delivery->inputs;
 	struct blx__input input;
@@ -148,10 +92,12 @@ static int write_files(
 	int rv = 0;
 
 	blx__buf_init(&env);
+	append_variables(&env, delivery, files);
 	while (rv == 0 && blx__delivery_next(&inputs, &input)) {
-		if (input.kind == BLX__INPUT_ENV) {
-			append_variable(&env, &input);
-		} else if (input.kind == BLX__INPUT_FILE) {
+		if (!blx__input_is_credential(&input)) {
+			continue;
+		}
+		if (input.kind == BLX__INPUT_FILE) {
 			rv = blx__file_put_at(
 				dir_fd, input.name, (const char *)input.data, input.len);
 		} else {
@@ -175,7 +121,7 @@ static bool is_delivered(const struct blx__delivery *delivery, const char *name)
 	struct blx__input input;
 
 	while (blx__delivery_next(&inputs, &input)) {
-		if (input.kind != BLX__INPUT_ENV && strcmp(input.name, name) == 0) {
+		if (blx__input_is_credential(&input) && strcmp(input.name, name) == 0) {
 			return true;
 		}
 	}
@@ -215,13 +161,20 @@ static int open_dir(const struct blx__unit_manager *manager, const char *dir)
 	return fd >= 0 ? fd : -errno;
 }
 
-static int write_dir(const struct blx__unit_manager *manager, const char *dir,
+static int write_dir(const struct blx__unit_manager *manager, const char *unit,
 	const struct blx__delivery *delivery, const struct secrets *secrets, blx_error *error)
 {
-	int fd = open_dir(manager, dir);
-	int refused = fd >= 0 && secrets->count > 0 ? check_volatile(fd, dir, error) : 0;
-	int rv = fd >= 0 && refused == 0 ? write_files(fd, delivery, secrets) : fd;
+	char dir[BLX__INPUTS_PATH_SIZE];
+	struct blx__files_dir files;
+	int refused;
+	int fd;
+	int rv;
 
+	blx__unit_inputs_dir(manager, unit, dir);
+	blx__files_dir_init(&files, manager->owner->run_dir, manager->name, unit);
+	fd = open_dir(manager, dir);
+	refused = fd >= 0 && secrets->count > 0 ? blx__secret_dir_check(fd, dir, error) : 0;
+	rv = fd >= 0 && refused == 0 ? write_files(fd, delivery, secrets, &files) : fd;
 	if (fd >= 0) {
 		(void)close(fd);
 	}
@@ -240,17 +193,18 @@ int blx__unit_inputs_write(const struct blx__unit_manager *manager, const char *
 	const struct blx__delivery *delivery, blx_error *error)
 {
 	struct blx__reader inputs = delivery->inputs;
-	struct secrets secrets = {.keys = NULL};
-	char dir[BLX__INPUTS_PATH_SIZE];
+	struct secrets secrets = {.count = 0};
 	struct blx__input input;
 	int rv = 0;
 
 	while (rv == 0 && blx__delivery_next(&inputs, &input)) {
-		rv = input.kind == BLX__INPUT_SECRET ? decrypt(&secrets, &input, error) : 0;
+		if (input.kind == BLX__INPUT_SECRET && blx__input_is_credential(&input)) {
+			rv = blx__unit_input_decrypt(&input, &secrets.plain[secrets.count].value,
+				&secrets.plain[secrets.count].len, error);
+			secrets.count += rv == 0;
+		}
 	}
-	blx__seal_keys_free(secrets.keys);
-	blx__unit_inputs_dir(manager, unit, dir);
-	rv = rv != 0 ? rv : write_dir(manager, dir, delivery, &secrets, error);
+	rv = rv != 0 ? rv : write_dir(manager, unit, delivery, &secrets, error);
 	for (size_t i = 0; i < secrets.count; i++) {
 		blx__unsealed_free(secrets.plain[i].value, secrets.plain[i].len);
 	}
@@ -260,7 +214,10 @@ int blx__unit_inputs_write(const struct blx__unit_manager *manager, const char *
 void blx__unit_inputs_remove(const struct blx__unit_manager *manager, const char *unit)
 {
 	char dir[BLX__INPUTS_PATH_SIZE];
+	struct blx__files_dir files;
 
+	blx__files_dir_init(&files, manager->owner->run_dir, manager->name, unit);
+	blx__files_dir_remove(&files);
 	blx__unit_inputs_dir(manager, unit, dir);
 	remove_others(dir, NULL);
 	(void)rmdir(dir);

@@ -12,6 +12,7 @@
 #define BLX_SYS_UNIT_INPUTS_H
 
 #include "store/record/input/delivery.h"
+#include "systemd/units/files_dir.h"
 #include "systemd/units/unit_impl.h"
 
 #define BLX__INPUTS_PATH_SIZE 4096
@@ -43,14 +44,21 @@ void blx__unit_inputs_dir(const struct blx__unit_manager *manager, const char *u
 
 bool blx__unit_inputs_exist(const struct blx__unit_manager *manager, const char *unit);
 
-/* Decrypts one secret. Free *ret_value with blx__unsealed_free(). */
-int blx__unit_input_decrypt(
-	const struct blx__input *input, uint8_t **ret_value, size_t *ret_len, blx_error *error);
+static inline bool blx__input_is_credential(const struct blx__input *input)
+{
+	return input->kind != BLX__INPUT_ENV && input->options == NULL;
+}
 
-/* Replaces the unit's files. Changes nothing if a secret cannot be decrypted. */
+/* Returns the value that the unit gets, for blx__free(). NULL: out of memory. */
+char *blx__unit_input_value(const struct blx__delivery *delivery, const struct blx__files_dir *dir,
+	const struct blx__input *variable);
+
+/* Replaces the unit's variables and credentials. Changes nothing if a secret cannot be decrypted.
+ */
 int blx__unit_inputs_write(const struct blx__unit_manager *manager, const char *unit,
 	const struct blx__delivery *delivery, blx_error *error);
 
+/* Also removes its directory of files. */
 void blx__unit_inputs_remove(const struct blx__unit_manager *manager, const char *unit);
 
 /* ---- unit_inputs_settings.c: the settings that name them ---- */

@@ -6,6 +6,7 @@
 #include "core/os/as_user.h"
 #include "core/os/fd.h"
 #include "core/os/text_file.h"
+#include "store/record/input/file_options.h"
 #include "store/record/table/names.h"
 #include "systemd/units/unit_gate_files.h"
 
@@ -34,18 +35,21 @@ static uint64_t cpu_percent(const struct blx__delivery *delivery)
 
 /* ---- transient units ------------------------------------------------------------ */
 
-static int append_input(sd_bus_message *m, const char *dir, const struct blx__input *input)
+static int append_variable(sd_bus_message *m, const char *name, const char *value)
 {
-	bool is_env = input->kind == BLX__INPUT_ENV;
-	BLX__CLEANUP_FREE char *text = is_env ? blx__strjoin(input->name, "=", input->text)
-					      : blx__strjoin(dir, "/", input->name);
+	BLX__CLEANUP_FREE char *text = value != NULL ? blx__strjoin(name, "=", value) : NULL;
 
-	if (text == NULL) {
-		return -ENOMEM;
-	}
-	return is_env ? sd_bus_message_append(m, "(sv)", "Environment", "as", 1, text)
-		      : sd_bus_message_append(
-				m, "(sv)", "LoadCredential", "a(ss)", 1, input->name, text);
+	return text != NULL ? sd_bus_message_append(m, "(sv)", "Environment", "as", 1, text)
+			    : -ENOMEM;
+}
+
+static int append_credential(sd_bus_message *m, const char *dir, const char *name)
+{
+	BLX__CLEANUP_FREE char *path = blx__strjoin(dir, "/", name);
+
+	return path != NULL
+		       ? sd_bus_message_append(m, "(sv)", "LoadCredential", "a(ss)", 1, name, path)
+		       : -ENOMEM;
 }
 
 int blx__unit_inputs_append(sd_bus_message *m, const struct blx__unit_manager *manager,
@@ -53,13 +57,25 @@ int blx__unit_inputs_append(sd_bus_message *m, const struct blx__unit_manager *m
 {
 	struct blx__delivery delivery = {.problem = ""};
 	char dir[BLX__INPUTS_PATH_SIZE];
+	struct blx__files_dir files;
 	struct blx__input input;
 	int rv = blx__delivery_decode(setup->inputs, setup->inputs_len, &delivery) == 0 ? 0
 											: -EINVAL;
 
 	blx__unit_inputs_dir(manager, unit, dir);
+	blx__files_dir_init(&files, manager->owner->run_dir, manager->name, unit);
+	if (rv >= 0 && delivery.has_files) {
+		rv = append_variable(m, BLX__FILES_VARIABLE, files.path);
+	}
 	while (rv >= 0 && blx__delivery_next(&delivery.inputs, &input)) {
-		rv = append_input(m, dir, &input);
+		BLX__CLEANUP_FREE char *value = NULL;
+
+		if (input.kind == BLX__INPUT_ENV) {
+			value = blx__unit_input_value(&delivery, &files, &input);
+			rv = append_variable(m, input.name, value);
+		} else if (blx__input_is_credential(&input)) {
+			rv = append_credential(m, dir, input.name);
+		}
 	}
 	if (rv >= 0 && delivery.memory > 0) {
 		rv = sd_bus_message_append(m, "(sv)", "MemoryMax", "t", delivery.memory << 20);
@@ -89,7 +105,7 @@ static void add_inputs(const char *dir, const struct blx__delivery *delivery, st
 	blx__unit_add_escaped(text, dir, "\\*?[", "\\");
 	add(text, "/" BLX__INPUTS_ENV_FILE "\n");
 	while (blx__delivery_next(&inputs, &input)) {
-		if (input.kind != BLX__INPUT_ENV) {
+		if (blx__input_is_credential(&input)) {
 			add(text, "LoadCredential=");
 			add(text, input.name);
 			add(text, ":");

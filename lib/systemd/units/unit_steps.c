@@ -5,6 +5,7 @@
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_inputs.h"
 #include "systemd/units/unit_note.h"
+#include "systemd/units/unit_update.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -288,9 +289,12 @@ static void step_ask(struct blx__doing *doing)
 	}
 	if ((call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART) &&
 		is_transient(call)) {
+		struct blx__unit_setup setup = *call->setup;
+
+		setup.argv = doing->files != NULL ? doing->files->argv : setup.argv;
 		blx__doing_send(doing,
 			blx__unit_transient_message(
-				doing->manager, bus, call->unit, call->setup, doing->user),
+				doing->manager, bus, call->unit, &setup, doing->user),
 			on_transient);
 		return;
 	}

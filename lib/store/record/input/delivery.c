@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/input/delivery.h"
 
+#include "store/record/input/file_options.h"
 #include "store/record/input/kept.h"
 #include "store/record/service/definition.h"
 
 #define AMOUNT_MAX (UINT64_C(1) << 40) /* as in a record */
+
+/* A bit of an input's kind. An earlier blixard-agentd refuses it. */
+#define HAS_OPTIONS 0x80U
 
 static const char *dict_of(const struct blx__service *service, enum blx__input_kind kind)
 {
@@ -52,6 +56,17 @@ static void encode_string(struct blx__buf *buf, const char *text)
 	blx__put_bytes(buf, text, strlen(text) + 1);
 }
 
+static void encode_input(struct blx__buf *buf, const struct blx__input *input)
+{
+	blx__put_u8(buf, (uint8_t)(input->kind | (input->options != NULL ? HAS_OPTIONS : 0)));
+	encode_string(buf, input->name);
+	encode_string(buf, input->text);
+	if (input->options != NULL) {
+		encode_string(buf, input->options);
+	}
+	blx__put_bytes(buf, input->data, input->len);
+}
+
 void blx__delivery_encode(
 	struct blx__buf *buf, const struct blx__service *service, const struct blx__tree *tree)
 {
@@ -70,12 +85,14 @@ void blx__delivery_encode(
 			const struct blx__item *item =
 				kind != BLX__INPUT_ENV ? blx__kept_resolve(tree, &id, kind, text)
 						       : NULL;
+			struct blx__input input = {.kind = kind, .name = name, .text = text};
 
-			blx__put_u8(buf, (uint8_t)kind);
-			encode_string(buf, name);
-			encode_string(buf, text);
-			blx__put_bytes(buf, item != NULL ? blx__item_value(item) : NULL,
-				item != NULL ? item->value_len : 0);
+			if (item != NULL) {
+				input.data = blx__item_value(item);
+				input.len = item->value_len;
+				input.options = blx__file_options_of(service, name);
+			}
+			encode_input(buf, &input);
 		}
 	}
 }
@@ -95,14 +112,28 @@ static const char *decode_string(struct blx__reader *reader, size_t size)
 
 bool blx__delivery_next(struct blx__reader *inputs, struct blx__input *ret_input)
 {
+	unsigned kind;
+
 	if (!blx__reader_ok(inputs) || blx__reader_left(inputs) == 0) {
 		return false;
 	}
-	ret_input->kind = (enum blx__input_kind)blx__get_u8(inputs);
+	kind = blx__get_u8(inputs);
+	ret_input->kind = (enum blx__input_kind)(kind & ~HAS_OPTIONS);
 	ret_input->name = decode_string(inputs, BLX__ENV_SIZE);
 	ret_input->text = decode_string(inputs, BLX__ENV_SIZE);
+	ret_input->options =
+		(kind & HAS_OPTIONS) != 0 ? decode_string(inputs, BLX__FILE_FORM_SIZE) : NULL;
 	ret_input->data = blx__get_bytes(inputs, BLX__DELIVERY_SOURCES_BYTES_MAX, &ret_input->len);
 	return blx__reader_ok(inputs);
+}
+
+static bool are_options_valid(const struct blx__input *input)
+{
+	struct blx__file_form form;
+
+	return input->options == NULL ||
+	       (input->kind != BLX__INPUT_ENV &&
+		       blx__file_form_parse(input->options, &form) == NULL);
 }
 
 int blx__delivery_decode(const void *data, size_t len, struct blx__delivery *ret_delivery)
@@ -127,9 +158,11 @@ int blx__delivery_decode(const void *data, size_t len, struct blx__delivery *ret
 			++counts[input.kind] > kinds[input.kind].max ||
 			/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): each has a rule */
 			!kinds[input.kind].rule->name.ok(input.name) ||
-			!kinds[input.kind].rule->value.ok(input.text)) {
+			!kinds[input.kind].rule->value.ok(input.text) ||
+			!are_options_valid(&input)) {
 			return BLX_EPROTO;
 		}
+		delivery.has_files |= input.options != NULL;
 	}
 	if (!blx__reader_done(&reader) || delivery.cpu > AMOUNT_MAX ||
 		delivery.memory > AMOUNT_MAX) {

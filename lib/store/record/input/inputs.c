@@ -3,6 +3,7 @@
 
 #include "core/base/ascii.h"
 #include "core/base/crc32c.h"
+#include "store/record/input/file_options.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/input/secret.h"
 
@@ -96,7 +97,7 @@ uint32_t blx__inputs_crc(uint32_t crc, const struct blx__service *service)
 	crc = blx__crc32c(crc, service->env, blx__dict_len(service->env) + 1);
 	crc = blx__crc32c(crc, service->secrets, blx__dict_len(service->secrets) + 1);
 	crc = blx__crc32c(crc, service->files, blx__dict_len(service->files) + 1);
-	return blx__crc32c(crc, limits, sizeof limits);
+	return blx__file_options_crc(blx__crc32c(crc, limits, sizeof limits), service);
 }
 
 static int check_enforce(const char *name, const struct blx__service *service, blx_error *error)
@@ -120,6 +121,9 @@ static int check_enforce(const char *name, const struct blx__service *service, b
 
 int blx__inputs_check(const char *name, const struct blx__service *service, blx_error *error)
 {
+	if (blx__file_options_check(name, service, error) != 0) {
+		return BLX_EINVAL;
+	}
 	if (!blx__service_has_inputs(service)) {
 		return 0;
 	}

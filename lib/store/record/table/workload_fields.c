@@ -2,6 +2,7 @@
 /* The tables of a service and of a VM. A new field needs a row here and a place in the struct. A
  * row with DEFINED is a field of the public calls, the verbs, apply, dump and the JSON Schema. */
 #include "core/base/format.h"
+#include "store/record/input/file_options.h"
 #include "store/record/input/inputs.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/service/health_check.h"
@@ -239,6 +240,11 @@ static const struct blx__field service_fields[] = {
 	{DICT(SERVICE, files, &blx__rule_files, BLX__SOURCES_MAX), ADDED(BLX__FORMAT_INPUTS),
 		.option = "file", .example = "{NAME: /:files/path}",
 		DEFINED("For each credential of the unit, the path of a value.")},
+	{DICT(SERVICE, file_options, &blx__rule_file_options, BLX__SOURCES_MAX),
+		ADDED(BLX__FORMAT_FILE_OPTIONS), .option = "file-option",
+		.example = "{NAME: 'owner=app,mode=0440'}",
+		DEFINED("For names of secrets and files, the options that their mappings stand "
+			"for.")},
 	{TEXTS(SERVICE, enforce), ADDED(BLX__FORMAT_INPUTS), HARMLESS,
 		DEFINED("The reserved resources that systemd limits the unit to.")},
 	{COUNTER(SERVICE, inputs_digest), ADDED(BLX__FORMAT_INPUTS), HARMLESS},

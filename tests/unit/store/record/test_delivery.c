@@ -7,6 +7,7 @@
 #include "support/txns.h"
 
 static struct blx__delivery delivery;
+static const char *options; /* of each input; NULL: none */
 
 static int decode_inputs(unsigned kind, const char *name, const char *text, size_t count)
 {
@@ -17,9 +18,12 @@ static int decode_inputs(unsigned kind, const char *name, const char *text, size
 	blx__put_bytes(&buf, "", 1);
 	(void)blx__buf_grow(&buf, 17); /* no pending restart, and no limits */
 	while (count-- > 0) {
-		blx__put_u8(&buf, (uint8_t)kind);
+		blx__put_u8(&buf, (uint8_t)(options != NULL ? kind | 0x80 : kind));
 		blx__put_bytes(&buf, name, strlen(name) + 1);
 		blx__put_bytes(&buf, text, strlen(text) + 1);
+		if (options != NULL) {
+			blx__put_bytes(&buf, options, strlen(options) + 1);
+		}
 		blx__put_bytes(&buf, "x", 1);
 	}
 	cr_assert_eq(blx__delivery_decode(buf.data, buf.len - 1, &delivery), BLX_EPROTO);
@@ -50,6 +54,18 @@ Test(delivery, the_number_of_secrets_is_limited)
 	cr_assert_eq(decode_inputs(BLX__INPUT_SECRET, "a", "a", BLX__SOURCES_MAX + 1), BLX_EPROTO);
 }
 
+Test(delivery, options_give_no_privilege_and_no_other_path)
+{
+	options = "owner=mosquitto,mode=0440";
+	cr_assert_eq(decode_inputs(BLX__INPUT_SECRET, "a", "a", 1), 0);
+	cr_assert(delivery.has_files);
+	cr_assert_eq(decode_inputs(BLX__INPUT_SECRET, "../a", "a", 1), BLX_EPROTO);
+	cr_assert_eq(decode_inputs(BLX__INPUT_ENV, "A", "a", 1), BLX_EPROTO);
+	options = "mode=4755";
+	cr_assert_eq(decode_inputs(BLX__INPUT_SECRET, "a", "a", 1), BLX_EPROTO);
+	options = NULL;
+}
+
 static int put_at(uint32_t version, const char *path, const char *value)
 {
 	struct blx__key key = key_at(path);
@@ -70,4 +86,12 @@ Test(delivery, inputs_need_cluster_version_4)
 		cr_assert_eq(put_at(4, puts[i][0], puts[i][1]), 0, "%zu", i);
 	}
 	cr_assert_eq(put_at(3, "/:services/a", "{\"env\":\"prod\"}"), 0, "a program's own field");
+}
+
+Test(delivery, options_need_cluster_version_6)
+{
+	static const char record[] = "{\"file_options\":{\"a\":\"mode=0440\"}}";
+
+	cr_assert_eq(put_at(5, "/:services/a", record), BLX_EVERSION);
+	cr_assert_eq(put_at(6, "/:services/a", record), 0);
 }

@@ -365,7 +365,9 @@ static void random_record(struct blx__rng *rng, const struct blx__record *record
 			break;
 		case BLX__FIELD_DICT:
 			(void)sprintf(to + field->at, "n%zu%c%s", count, '\0',
-				strcmp(field->name, "files") == 0 ? "/:files/x" : "x");
+				strcmp(field->name, "files") == 0          ? "/:files/x"
+				: strcmp(field->name, "file_options") == 0 ? "mode=0440"
+									   : "x");
 			break;
 		case BLX__FIELD_BOOL:
 			*(int *)(to + field->at) = (int)blx__rng_below(rng, 2);

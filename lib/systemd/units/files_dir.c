@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "systemd/units/files_dir.h"
+
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "core/os/fd.h"
+#include "core/os/text_file.h"
+#include "core/os/tls/seal.h"
+#include "store/record/input/file_options.h"
+#include "systemd/units/input_secret.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define FILES_DIR  "files"
+#define DRAFTS_DIR ".drafts" /* no unit or manager has such a name */
+
+void blx__files_dir_init(
+	struct blx__files_dir *dir, const char *run_dir, const char *manager, const char *unit)
+{
+	const char *slash = manager[0] != '\0' ? "/" : "";
+
+	(void)snprintf(dir->path, sizeof dir->path, "%s/" FILES_DIR "/%s%s%s", run_dir, manager,
+		slash, unit);
+	(void)snprintf(dir->draft, sizeof dir->draft, "%s/" FILES_DIR "/" DRAFTS_DIR "/%s%s%s",
+		run_dir, manager, slash, unit);
+}
+
+static void remove_dir(const char *path)
+{
+	DIR *dir = blx__fd_opendir(AT_FDCWD, path, O_NOFOLLOW);
+	const struct dirent *at;
+
+	if (dir == NULL) {
+		return;
+	}
+	while ((at = readdir(dir)) != NULL) {
+		(void)unlinkat(dirfd(dir), at->d_name, 0);
+	}
+	(void)closedir(dir);
+	(void)rmdir(path);
+}
+
+static int fail_write(const char *path, int errnum, blx_error *error)
+{
+	return blx__error_set(
+		error, blx__code_of_errno(errnum), "write %.120s: %s", path, strerror(errnum));
+}
+
+/* ---- the draft ------------------------------------------------------------------ */
+
+/* Makes the directory above path with that mode, whatever the umask is. False: see errno. */
+static bool make_parent(const char *path, mode_t mode)
+{
+	char parent[PATH_MAX];
+
+	(void)snprintf(parent, sizeof parent, "%.*s", (int)(strrchr(path, '/') - path), path);
+	return blx__dir_make(parent, NULL) == 0 && chmod(parent, mode) == 0;
+}
+
+/* Returns a descriptor of an empty draft; -1: see errno. */
+static int draft_open(const struct blx__files_dir *dir)
+{
+	remove_dir(dir->draft);
+	if (!make_parent(dir->path, 0755) || !make_parent(dir->draft, 0700) ||
+		mkdir(dir->draft, 0700) != 0 || chmod(dir->draft, 0755) != 0) {
+		return -1;
+	}
+	return blx__fd_open(dir->draft, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0);
+}
+
+struct draft {
+	const struct blx__files_dir *dir;
+	int dir_fd;
+	int fd; /* of the file that is being written */
+	blx_error *error;
+};
+
+static int draft_add(struct draft *draft, const uint8_t *bytes, size_t len)
+{
+	while (len > 0) {
+		ssize_t written = write(draft->fd, bytes, len);
+
+		if (written < 0 && errno != EINTR) {
+			return fail_write(draft->dir->path, errno, draft->error);
+		}
+		bytes += written > 0 ? written : 0;
+		len -= written > 0 ? (size_t)written : 0;
+	}
+	return 0;
+}
+
+static int draft_add_secret(struct draft *draft, const struct blx__input *secret)
+{
+	uint8_t *value = NULL;
+	size_t len = 0;
+	int rv = blx__secret_dir_check(draft->dir_fd, draft->dir->path, draft->error);
+
+	rv = rv != 0 ? rv : blx__unit_input_decrypt(secret, &value, &len, draft->error);
+	if (rv == 0) {
+		rv = draft_add(draft, value, len);
+		blx__unsealed_free(value, len);
+	}
+	return rv;
+}
+
+/* The mode comes first, because this process may lack the right to change that of another's file.
+ */
+static int draft_write(
+	struct draft *draft, const struct blx__input *input, struct blx__file_owner owner)
+{
+	struct blx__file_form form;
+	int rv;
+
+	if (blx__file_form_parse(input->options, &form) != NULL) {
+		IMPOSSIBLE("the decoder has checked the options");
+	}
+	draft->fd = blx__fd_openat(draft->dir_fd, input->name,
+		O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (draft->fd < 0) {
+		return fail_write(draft->dir->path, errno, draft->error);
+	}
+	rv = input->kind == BLX__INPUT_SECRET ? draft_add_secret(draft, input)
+					      : draft_add(draft, input->data, input->len);
+	if (rv == 0 && (fchmod(draft->fd, blx__file_form_mode(&form)) != 0 ||
+			       fchown(draft->fd, owner.uid, owner.gid) != 0)) {
+		rv = blx__error_set(draft->error, blx__code_of_errno(errno),
+			"give the file %.64s to its owner: %s", input->name, strerror(errno));
+	}
+	(void)close(draft->fd);
+	return rv;
+}
+
+int blx__files_dir_draft(const struct blx__files_dir *dir, const struct blx__delivery *delivery,
+	const struct blx__file_owner *owners, blx_error *error)
+{
+	struct draft draft = {.dir = dir, .dir_fd = draft_open(dir), .error = error};
+	struct blx__reader inputs = delivery->inputs;
+	struct blx__input input;
+	int rv = 0;
+
+	if (draft.dir_fd < 0) {
+		return fail_write(dir->path, errno, error);
+	}
+	while (rv == 0 && blx__delivery_next(&inputs, &input)) {
+		rv = input.options != NULL ? draft_write(&draft, &input, *owners++) : 0;
+	}
+	(void)close(draft.dir_fd);
+	if (rv != 0) {
+		remove_dir(dir->draft);
+	}
+	return rv;
+}
+
+/* ---- in place ------------------------------------------------------------------- */
+
+int blx__files_dir_swap(const struct blx__files_dir *dir, blx_error *error)
+{
+	return renameat2(AT_FDCWD, dir->draft, AT_FDCWD, dir->path, RENAME_EXCHANGE) == 0 ||
+			       (errno == ENOENT && rename(dir->draft, dir->path) == 0)
+		       ? 0
+		       : fail_write(dir->path, errno, error);
+}
+
+void blx__files_dir_settle(const struct blx__files_dir *dir)
+{
+	remove_dir(dir->draft);
+}
+
+void blx__files_dir_remove(const struct blx__files_dir *dir)
+{
+	remove_dir(dir->path);
+	remove_dir(dir->draft);
+}
+
+char *blx__files_dir_expand(const struct blx__files_dir *dir, const char *text)
+{
+	static const char word[] = "${" BLX__FILES_VARIABLE "}";
+	struct blx__buf result;
+	const char *at;
+	size_t len;
+
+	blx__buf_init(&result);
+	for (; (at = strstr(text, word)) != NULL; text = at + strlen(word)) {
+		blx__buf_append(&result, text, (size_t)(at - text));
+		blx__buf_append(&result, dir->path, strlen(dir->path));
+	}
+	blx__buf_append(&result, text, strlen(text) + 1);
+	if (!blx__buf_ok(&result)) {
+		blx__buf_finish(&result);
+		return NULL;
+	}
+	return (char *)blx__buf_take(&result, &len);
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The part of an operation that concerns the unit's directory of files (units/files_dir.h). */
+#ifndef BLX_SYS_UNIT_UPDATE_H
+#define BLX_SYS_UNIT_UPDATE_H
+
+#include "core/base/file_form.h"
+#include "systemd/units/files_dir.h"
+#include "systemd/units/unit_doing.h"
+
+#define BLX__DIR_FILES_MAX (2 * BLX__SOURCES_MAX)
+
+struct blx__doing_files {
+	struct blx__doing *doing; /* borrowed; NULL: it has ended, and the worker has not */
+	struct blx__unit_bus *bus;
+	struct blx__files_dir dir;
+	const char **argv;              /* owned; of the setup, with the directory; NULL: none */
+	char user[BLX__USER_NAME_SIZE]; /* of the unit; empty: root, or the manager's */
+	void (*next)(struct blx__doing *doing);
+
+	/* The worker's, while is_searching. Each input with options has an item. */
+	struct blx__work work;
+	bool is_searching;
+	size_t count;
+	struct {
+		char user[BLX__USER_NAME_SIZE]; /* empty: that of this process */
+		char group[BLX__OWNER_NAME_SIZE];
+	} names[BLX__DIR_FILES_MAX];
+	struct blx__file_owner owners[BLX__DIR_FILES_MAX];
+	blx_error error;
+};
+
+/* ---- unit_owners.c ---- */
+
+/* Makes doing->files with the owners for doing->delivery, and then calls next. The database of
+ * users can hang, so a worker reads it. Fails the operation if an owner does not exist. */
+void blx__doing_find_owners(struct blx__doing *doing, void (*next)(struct blx__doing *doing));
+
+/* Ends that search, and frees doing->files. */
+void blx__doing_files_drop(struct blx__doing *doing);
+
+#endif
