@@ -132,7 +132,7 @@ proctype leader()
 	:: d_step { IS_CLEAR -> give(1); }
 	:: d_step { owner == NONE && !IS_CLEAR && waiver != UNTRACED -> owner = seen_node; committed(); }
 	:: d_step { IS_CLEAR && seen_node != NONE && !stopped -> stopped = true; committed(); }
-	/* scheduler/stay */
+	/* decide/stay_host: the owner's transaction, or the leader's below cluster version 6 */
 	:: d_step { owner != NONE && is_asked && waiver == NO_WAIVER ->
 		waiver = GRANTED; committed(); }
 	/* scheduler/lapse and scheduler/heal */

@@ -38,6 +38,7 @@ bool __wrap_blx__plan_stay(struct blx__scene *scene, const struct blx__scene_ser
 		blx__hand_begin(&hand, scene, service->name)) {
 		if (!blx__waiver_is_asked(hand.service)) {
 			hand.service->waiver = BLX_WAIVER_NONE;
+			hand.forgets_host = true; /* or an assertion finds it before the judges */
 			blx__hand_end(&hand, moves, NULL);
 			return true;
 		}

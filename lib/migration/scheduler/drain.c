@@ -12,6 +12,7 @@
 #include "placement/place.h"
 #include "store/kv/slots.h"
 #include "store/record/service/data_move.h"
+#include "store/record/service/explanation.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -310,6 +311,7 @@ static bool relocate(struct blx__scene *scene, struct blx__moves *moves,
 	}
 	blx__service_revoke(hand.service);
 	blx__service_forgive(hand.service);
+	blx__explanations_clear(hand.service);
 	(void)blx__service_explain(hand.service, BLX_REASON_NONE,
 		"its constraints do not hold on its node: moving to another node");
 	blx__hand_end(&hand, moves, NULL);

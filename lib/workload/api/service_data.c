@@ -16,6 +16,7 @@
 #include "workload/api/service.h"
 #include "workload/leader/decide/hand.h"
 #include "store/record/service/host_id.h"
+#include "store/record/service/explanation.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -242,7 +243,7 @@ static int change_service(
 	/* A caller that waits for the start must not take the old cause for the result. */
 	if (request->state != BLX_DATA_OUTDATED && service->owner[0] == '\0' &&
 		service->reason == BLX_REASON_NO_DATA) {
-		(void)blx__service_explain(service, BLX_REASON_NONE, "");
+		blx__explanations_clear(service);
 	}
 	if (request->state == BLX_DATA_ACCEPTED) {
 		return accept_copy(request, service);

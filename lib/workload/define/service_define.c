@@ -19,6 +19,7 @@
 #include "workload/define/edit.h"
 #include "workload/leader/decide/hand.h"
 #include "store/record/service/outcome.h"
+#include "store/record/service/explanation.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -144,7 +145,7 @@ void blx__service_set_wanted(struct blx__service *service, int wanted)
 	blx__service_forgive(service);
 	if (service->owner[0] == '\0') {
 		/* The old reason concerns an earlier attempt. */
-		(void)blx__service_explain(service, BLX_REASON_NONE, "");
+		blx__explanations_clear(service);
 	}
 }
 

@@ -8,41 +8,55 @@
 #define FIELDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 /* Clients also write all fields of a definition. Replicas decide by what a host may write, so a
- * field must not enter or leave the last three rows once a release has it. */
+ * field must not enter or leave the last two rows once a release has it. */
 static const char *const *const fields_of[] = {
 	[BLX__WRITER_CLIENT] = FIELDS(
 		"wanted", "restart", "prefer", "maintenance", "start_request", "stop_request"),
-	[BLX__WRITER_LEADER] = FIELDS("node", "owner", "epoch", "migration", "stop_agreed",
-		"lease_epoch", "gate_digest", "node_maintenance", "moved_from", "start_reason",
-		"start_from", "node_members", "vm", "guest_address", "receiver", "receiver_epoch",
-		"copy_of", "copy_digest", "withdrawn", "seen_node", "data_left"),
-	[BLX__WRITER_HOST] = FIELDS("seen", "seen_at", "readiness", "loopback_only",
-		"unreachable_ports", "restarted", "started_with", "inputs_digest", "inputs_changed",
-		"failed_at", "killed", "job_state", "job_exit", "fence_agreed", "fence_epoch",
-		"restart_digest", "restart_pid"),
-	[BLX__WRITER_DERIVED] = FIELDS("state", "timestamp", "outcomes"),
-	/*
-	 *	field                the host                     the leader
-	 *	reason, detail       about its unit               NodeSilent; any between two runs
-	 *	failures[_before]    counts them                  sets them to 0
-	 *	waiver               says whether it uses one     grants and ends it
-	 *	left                 removes itself               adds hosts, removes former ones
-	 *	data_*               stamps its own copy          moves and forgets copies
-	 */
-	[BLX__WRITER_BY_VALUE] = FIELDS("reason", "detail", "failures", "failures_before", "waiver",
-		"left", "data_stamp", "data_nodes", "data_accepted"),
+	[BLX__WRITER_LEADER] = FIELDS("leader_reason", "leader_detail", "node", "owner", "epoch",
+		"migration", "stop_agreed", "lease_epoch", "gate_digest", "node_maintenance",
+		"moved_from", "start_reason", "start_from", "node_members", "vm", "guest_address",
+		"receiver", "receiver_epoch", "copy_of", "copy_digest", "withdrawn", "seen_node",
+		"data_left"),
+	[BLX__WRITER_HOST] = FIELDS("host_reason", "host_detail", "failures", "failures_before",
+		"waiver", "left", "data_stamp", "data_nodes", "data_accepted", "seen", "seen_at",
+		"readiness", "loopback_only", "unreachable_ports", "restarted", "started_with",
+		"inputs_digest", "inputs_changed", "failed_at", "killed", "job_state", "job_exit",
+		"fence_agreed", "fence_epoch", "restart_digest", "restart_pid"),
+	[BLX__WRITER_DERIVED] = FIELDS("state", "timestamp", "outcomes", "reason", "detail"),
 };
 
-enum blx__writer blx__service_writer(const struct blx__field *field)
+static const char *const *const node_fields_of[] = {
+	[BLX__WRITER_CLIENT] =
+		FIELDS("labels", "taints", "fixed", "draining", "drain_deadline", "copy_data",
+			"evicted", "maintenance", "fence_agent", "fence_options", "fence_secret"),
+	[BLX__WRITER_LEADER] = FIELDS("health", "last_heartbeat", "gone", "lease_epoch",
+		"fenced_stop", "lease_fault", "unconfirmed", "lagging_group", "drain_result",
+		"drain_cause"),
+	[BLX__WRITER_HOST] = FIELDS("member", "lease", "lease_boot", "shutting_down", "cpu",
+		"memory", "capabilities", "zone", "address", "drivers", "drivers_only", "fencing"),
+	[BLX__WRITER_DERIVED] = FIELDS("status", "timestamp"),
+};
+
+static enum blx__writer writer_of(const char *const *const *table, const struct blx__field *field)
 {
-	for (int writer = BLX__WRITER_CLIENT; writer <= BLX__WRITER_BY_VALUE; writer++) {
-		for (const char *const *name = fields_of[writer]; *name != NULL; name++) {
+	for (int writer = BLX__WRITER_CLIENT; writer <= BLX__WRITER_DERIVED; writer++) {
+		for (const char *const *name = table[writer]; *name != NULL; name++) {
 			if (strcmp(*name, field->name) == 0) {
 				return (enum blx__writer)writer;
 			}
 		}
 	}
 	return field->is_defined ? BLX__WRITER_CLIENT : BLX__WRITER_NONE;
+}
+
+enum blx__writer blx__service_writer(const struct blx__field *field)
+{
+	return writer_of(fields_of, field);
+}
+
+enum blx__writer blx__node_writer(const struct blx__field *field)
+{
+	return writer_of(node_fields_of, field);
 }
 
 /* writers: a bit for each. */
@@ -77,31 +91,33 @@ static bool is_same_run(const struct blx__service *before, const struct blx__ser
 {
 	return before->owner[0] != '\0' && strcmp(before->owner, after->owner) == 0 &&
 	       before->epoch == after->epoch && before->lease_epoch == after->lease_epoch &&
-	       before->wanted == after->wanted;
+	       before->wanted == after->wanted && before->restart == after->restart;
 }
 
 const char *blx__leader_foreign_field(
 	const struct blx__service *before, const struct blx__service *after)
 {
-	static const char *const explanation[] = {"reason", "detail", NULL};
-
-	if (!is_same_run(before, after)) {
-		return NULL;
-	}
-	if (!blx__reason_is_standing(before) && !blx__reason_is_standing(after) &&
-		!blx__record_same_in(
-			blx__record_of(BLX_RECORD_SERVICE), before, after, explanation)) {
-		return "reason";
-	}
-	if (after->failures != before->failures && after->failures != 0) {
-		return "failures";
-	}
-	return changed_field_of(before, after, 1U << BLX__WRITER_HOST);
+	return is_same_run(before, after) ? changed_field_of(before, after, 1U << BLX__WRITER_HOST)
+					  : NULL;
 }
 
-bool blx__reason_is_standing(const struct blx__service *service)
+const char *blx__leader_foreign_node_field(
+	const struct blx__host *before, const struct blx__host *after)
 {
-	return service->reason == BLX_REASON_NODE_SILENT ||
-	       (service->owner[0] == '\0' && (service->reason == BLX_REASON_GATE_PENDING ||
-						     service->reason == BLX_REASON_UNIT_ACTIVE));
+	const struct blx__record *record = blx__record_of(BLX_RECORD_HOST);
+	bool is_same_boot = !before->gone && before->lease_boot == after->lease_boot;
+	bool is_same_order = before->fencing.order != BLX__FENCE_ORDER_NONE &&
+			     before->fencing.order == after->fencing.order;
+
+	for (size_t i = 0; i < record->count; i++) {
+		const struct blx__field *field = &record->fields[i];
+		bool is_fencing = field->at == offsetof(struct blx__host, fencing);
+
+		if ((is_fencing ? is_same_order : is_same_boot) &&
+			!blx__field_same(field, before, after) &&
+			blx__node_writer(field) == BLX__WRITER_HOST) {
+			return field->name;
+		}
+	}
+	return NULL;
 }

@@ -211,6 +211,9 @@ static const char *const start_reasons[] = {
 static const char *const job_states[] = {
 	"None", "Idle", "Pending", "Claimed", "Succeeded", "Failed", "Lost", NULL};
 
+#define OWN_REASON(field)                                                                          \
+	ENUM(SERVICE, field, blx__reason_names), ADDED_ORDER(BLX__FORMAT_WRITERS), HARMLESS
+
 static const struct blx__field service_fields[] = {
 	{ENUM(SERVICE, state, service_states), ALWAYS, HARMLESS},
 	{TEXT(SERVICE, node), ALWAYS, HARMLESS},
@@ -316,6 +319,10 @@ static const struct blx__field service_fields[] = {
 	{COUNTER(SERVICE, failures_before), HARMLESS},
 	{REASON(SERVICE, reason), HARMLESS},
 	{TEXT(SERVICE, detail), HARMLESS},
+	{OWN_REASON(host_reason)},
+	{TEXT(SERVICE, host_detail), ADDED(BLX__FORMAT_WRITERS), HARMLESS},
+	{OWN_REASON(leader_reason)},
+	{TEXT(SERVICE, leader_detail), ADDED(BLX__FORMAT_WRITERS), HARMLESS},
 	{BOOL(SERVICE, killed), ADDED(BLX__FORMAT_OUTCOMES), HARMLESS},
 	{REQUEST(SERVICE, start_request)},
 	{REQUEST(SERVICE, stop_request)},

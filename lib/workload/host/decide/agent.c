@@ -9,6 +9,7 @@
 #include "workload/host/decide/start_order.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/service/driver_name.h"
+#include "store/record/service/explanation.h"
 #include "store/record/service/health_check.h"
 #include "store/record/table/names.h"
 #include "store/record/service/on_node.h"
@@ -50,6 +51,8 @@ static bool has_companions(const struct blx__service *service)
 void blx__agent_wish_of(const struct blx__service *service, struct blx__host_id host,
 	struct blx__agent_wish *ret_wish)
 {
+	struct blx__explanation said = blx__explanation_of_host(service);
+
 	*ret_wish = (struct blx__agent_wish){
 		.owned = blx__service_means(service, service->owner, host),
 		.here = blx__service_means(service, service->seen_node, host),
@@ -72,6 +75,7 @@ void blx__agent_wish_of(const struct blx__service *service, struct blx__host_id 
 		.command = blx__service_command_digest(service),
 		.started_with = service->started_with,
 		.has_new_stop_timeout = blx__service_has_new_stop_timeout(service),
+		.is_outdated = blx__service_is_restart_pending(service),
 		.failures = service->failures,
 		.failed_at = service->failed_at,
 		.has_failures_max = service->failures_max > 0,
@@ -93,12 +97,12 @@ void blx__agent_wish_of(const struct blx__service *service, struct blx__host_id 
 		.reach = {service->loopback_only != 0, blx__service_unreachable(service)},
 		.has_after = service->after_count > 0,
 		.has_companions = has_companions(service),
-		.awaits = blx__awaits_digest(service->reason, service->detail),
+		.awaits = blx__awaits_digest(said.reason, said.detail),
 		.readiness = service->readiness,
-		.said_unready = service->reason == BLX_REASON_CHECK_FAILED,
-		.cause_sum = blx__agent_cause_sum(service->detail),
-		.said_paused = service->reason == BLX_REASON_GUEST_PAUSED,
-		.said_silent = service->reason == BLX_REASON_MANAGER_SILENT};
+		.said_unready = said.reason == BLX_REASON_CHECK_FAILED,
+		.cause_sum = blx__agent_cause_sum(said.detail),
+		.said_paused = said.reason == BLX_REASON_GUEST_PAUSED,
+		.said_silent = said.reason == BLX_REASON_MANAGER_SILENT};
 	memcpy(ret_wish->migration, service->migration, sizeof ret_wish->migration);
 	ret_wish->sending = ret_wish->owned && service->receiver[0] != '\0';
 	ret_wish->receiving =
@@ -107,8 +111,9 @@ void blx__agent_wish_of(const struct blx__service *service, struct blx__host_id 
 	ret_wish->is_suspended = ret_wish->owned && blx__service_is_suspended(service);
 	ret_wish->may_rest = ret_wish->is_workload && service->job_state == BLX__JOB_NONE &&
 			     !blx__waiver_awaits_host(service);
-	ret_wish->stays = ret_wish->here && blx__waiver_is_granted(service->waiver) &&
-			  blx__waiver_is_asked(service);
+	ret_wish->asks_waiver = blx__waiver_is_asked(service);
+	ret_wish->stays =
+		ret_wish->here && blx__waiver_is_granted(service->waiver) && ret_wish->asks_waiver;
 	POST(ret_wish->stop_ms > 0);
 }
 

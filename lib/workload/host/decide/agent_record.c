@@ -6,7 +6,7 @@
 #include "core/base/time.h"
 #include "workload/leader/decide/hand.h"
 #include "store/record/service/ports.h"
-#include "store/record/rule/writers.h"
+#include "store/record/service/explanation.h"
 
 #include <string.h>
 
@@ -42,11 +42,7 @@ void blx__agent_report(
 		blx__service_set_unreachable(service, step->reach.unreachable_ports);
 	}
 	if (step->is_note || step->is_readiness) {
-		/* The host repeats a note once the leader has cleared its reason. It reports the
-		 * end of a run only once. */
-		if (!blx__reason_is_standing(service) || step->job_state != BLX__JOB_NONE) {
-			(void)blx__service_explain(service, step->reason, step->detail);
-		}
+		blx__explanation_set_host(service, step->reason, step->detail);
 		return;
 	}
 	if (step->is_calm) {
@@ -64,11 +60,10 @@ void blx__agent_report(
 	if (step->was_restarted) {
 		service->restarted = service->restart;
 	}
-	/* The reason why the service was taken from a node stays until another node has the
-	 * service. */
+	/* After the last stop, the record still says how the run has ended. */
 	if (step->reason != BLX_REASON_NONE || service->owner[0] != '\0' ||
-		service->reason == BLX_REASON_STOP_FAILED) {
-		(void)blx__service_explain(service, step->reason, step->detail);
+		blx__explanation_of_host(service).reason == BLX_REASON_STOP_FAILED) {
+		blx__explanation_set_host(service, step->reason, step->detail);
 	}
 	if (service->state != BLX_SERVICE_MIGRATING) {
 		blx__service_set(service, step->seen, node, time_ns);

@@ -2,6 +2,7 @@
 #include "workload/host/decide/data_steps.h"
 
 #include "core/base/assert.h"
+#include "store/record/service/explanation.h"
 #include "store/record/service/unit_report.h"
 
 #include <string.h>
@@ -23,7 +24,7 @@ void blx__data_wish_of(const struct blx__service *service, uint64_t created,
 				service->seen != BLX_SERVICE_FAILED,
 		.lacks_cause = blx__service_means(service, service->owner, host) &&
 			       service->seen == BLX_SERVICE_FAILED &&
-			       service->reason == BLX_REASON_NONE,
+			       blx__explanation_of_host(service).reason == BLX_REASON_NONE,
 		.is_allowed = blx__data_allows(service, host.name, NULL) &&
 			      !blx__service_has_namesake(service, host),
 		.is_accepted = blx__service_means(service, service->data_accepted, host),

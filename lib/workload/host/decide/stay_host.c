@@ -26,6 +26,11 @@ int blx__stay_waiver_of(const struct blx__poll *poll)
 {
 	const struct blx__agent_wish *wish = poll->view->wish;
 
+	/* The write depends on the revision of a record that asks for it, as the leader's would. */
+	if (wish->waiver == BLX_WAIVER_NONE && wish->asks_waiver && poll->view->takes_waiver &&
+		blx__agent_wish_is_to_run(wish) && blx__host_lease_has_come(poll->view->lease)) {
+		return BLX_WAIVER_GRANTED;
+	}
 	if (!blx__waiver_is_granted(wish->waiver) || !blx__agent_wish_is_to_run(wish) ||
 		poll->view->lease != BLX__HOST_LEASE_VALID || blx__poll_is_calling(poll) ||
 		!blx__poll_is_set_up(poll) || poll->status == NULL) {

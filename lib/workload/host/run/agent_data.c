@@ -5,7 +5,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "store/record/table/names.h"
-#include "workload/leader/decide/hand.h"
+#include "store/record/service/explanation.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -142,8 +142,9 @@ void blx__agent_data_report(struct blx__agent_entry *entry, struct blx__service 
 	if (has_stamp_due(data)) {
 		blx__data_record(&data->written, service);
 		if (data->written.is_for_start && data->has_said_wait &&
-			service->reason == BLX_REASON_NO_DATA) { /* the wait is over */
-			(void)blx__service_explain(service, BLX_REASON_NONE, "");
+			blx__explanation_of_host(service).reason == BLX_REASON_NO_DATA) {
+			/* The wait is over. */
+			blx__explanation_set_host(service, BLX_REASON_NONE, "");
 		}
 	}
 	if (data->says_wait && data->start_phase == BLX__DATA_CHECKING) {
@@ -153,7 +154,7 @@ void blx__agent_data_report(struct blx__agent_entry *entry, struct blx__service 
 			"answers",
 			data->wish.data.path, entry->agent->node);
 		blx__text_cut_whole(text);
-		(void)blx__service_explain(service, BLX_REASON_NO_DATA, text);
+		blx__explanation_set_host(service, BLX_REASON_NO_DATA, text);
 	}
 	data->has_said_wait = data->has_said_wait || data->says_wait;
 	data->says_wait = false;

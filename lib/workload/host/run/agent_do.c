@@ -16,7 +16,7 @@
 #include "store/record/table/added.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/replace.h"
-#include "store/record/table/same.h"
+#include "store/record/service/explanation.h"
 #include "store/record/table/words.h"
 #include "systemd/units/parts.h"
 
@@ -286,14 +286,12 @@ static struct blx__service *read_for_report(
 	return service;
 }
 
-/* Returns whether a report had only a note, for a record whose reason stands. */
-static bool is_void(const struct blx__agent_entry *entry, const struct blx__service *before,
-	const struct blx__service *after)
+/* Returns false if the record has no place for all that is new. */
+static bool fit_to_version(const struct blx__agent_entry *entry, const struct blx__tree *tree,
+	const struct blx__service *before, struct blx__service *after)
 {
-	static const char *const none[] = {NULL};
-
-	return blx__reason_is_standing(before) && !blx__agent_fence_is_unreported(entry) &&
-	       blx__record_same(blx__record_of(BLX_RECORD_SERVICE), before, after, none);
+	return blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_WRITERS ||
+	       blx__explanations_strip_v5(before, after) || blx__agent_fence_is_unreported(entry);
 }
 
 static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
@@ -335,8 +333,9 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	blx__agent_fence_report(entry, service);
 	blx__agent_outcome_report(entry, tree, step, service);
 	blx__service_assert_step(before, service);
+	POST(blx__host_foreign_field(before, service) == NULL);
 	blx__txn_init(&txn);
-	if (!is_void(entry, before, service) &&
+	if (fit_to_version(entry, tree, before, service) &&
 		blx__key_child(record->what, record->dir, entry->service, &key, NULL) == 0 &&
 		blx__record_replace(&txn, record, service, key.bytes, key.len, entry->revision) ==
 			0 &&
@@ -459,6 +458,8 @@ static void view_of(
 				  has_host_reports(tree),
 		.restart_digest = restart_digest_of(entry, tree),
 		.is_reporting = entry->report != 0,
+		.takes_waiver = wish->asks_waiver &&
+				blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_WRITERS,
 		.status = entry->known ? &entry->status : NULL,
 		.refusal = entry->refused.code != 0 ? &entry->refused : NULL,
 		.gate = gate_of(entry),

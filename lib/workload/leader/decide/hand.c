@@ -14,6 +14,8 @@
 #include "store/record/table/replace.h"
 #include "workload/leader/decide/place/chain.h"
 #include "store/record/service/outcome.h"
+#include "store/record/service/explanation.h"
+#include "store/record/rule/foreign_keys.h"
 #include "store/record/rule/writers.h"
 
 #include <string.h>
@@ -147,53 +149,103 @@ void blx__hand_rely_on_record(struct blx__hand *hand, int kind, const char *name
 	blx__hand_note(hand, rv != 0 ? rv : blx__txn_add(&hand->txn, &line));
 }
 
-/* A transaction for another revision than the stored one will fail. */
-static void assert_step(struct blx__hand *hand, const char *name, const struct blx__service *after,
-	uint64_t revision)
+/* These steps follow from the record, which a client may have written. But each step that resets a
+ * host's field ends the run itself, or has found that there is none. So no input can break this. */
+static void assert_writer(const struct blx__hand *hand, const struct blx__service *before,
+	const struct blx__service *after)
+{
+	const char *field = hand->forgets_host ? NULL : blx__leader_foreign_field(before, after);
+
+	if (field != NULL && blx__service_broken_invariant(NULL, before) == NULL) {
+		IMPOSSIBLE(field);
+	}
+}
+
+/* Checks a step against the stored record, and fits it to the cluster version. A transaction for
+ * another revision than the stored one will fail. */
+static void check_service(
+	struct blx__hand *hand, const char *name, struct blx__service *after, uint64_t revision)
 {
 	BLX__CLEANUP_FREE struct blx__service *before = blx__malloc(sizeof *before);
 	uint64_t stored;
+	int rv = before != NULL
+			 ? blx__scene_read(hand->scene, BLX_RECORD_SERVICE, name, before, &stored)
+			 : BLX_ENOMEM;
 
-	if (before == NULL) {
-		blx__hand_note(hand, BLX_ENOMEM);
-	} else if (blx__scene_read(hand->scene, BLX_RECORD_SERVICE, name, before, &stored) == 0) {
-		if (stored == revision) {
-			blx__service_assert_step(revision != 0 ? before : NULL, after);
-		}
-		/* No assertion: a client may have written any record, and each leader would abort.
-		 */
-		if (stored == revision && revision != 0 &&
-			blx__leader_foreign_field(before, after) != NULL) {
-			blx__hand_note(hand, BLX_EPERM);
-		}
+	if (rv != 0) {
+		blx__hand_note(hand, rv == BLX_ENOMEM ? rv : 0);
+		return;
+	}
+	if (stored == revision) {
+		blx__service_assert_step(revision != 0 ? before : NULL, after);
+	}
+	if (!hand->scene->has_outcomes) {
+		(void)blx__explanations_strip_v5(before, after);
+	} else if (stored == revision) {
+		assert_writer(hand, before, after);
+	}
+	blx__free(before->extra);
+}
+
+static void check_node(
+	struct blx__hand *hand, const char *name, const struct blx__host *after, uint64_t revision)
+{
+	BLX__CLEANUP_FREE struct blx__host *before = blx__malloc(sizeof *before);
+	uint64_t stored;
+
+	if (before != NULL &&
+		blx__scene_read(hand->scene, BLX_RECORD_HOST, name, before, &stored) == 0) {
+		POST(stored != revision || blx__leader_foreign_node_field(before, after) == NULL);
 		blx__free(before->extra);
 	}
+}
+
+static void put_record(
+	struct blx__hand *hand, int kind, const char *name, const void *record, uint64_t revision)
+{
+	const struct blx__record *of = blx__record_of(kind);
+	struct blx__key key;
+	int rv = blx__key_child(of->what, of->dir, name, &key, NULL);
+
+	blx__hand_note(hand, rv != 0 ? rv
+				     : blx__record_replace(&hand->txn, of, record, key.bytes,
+					       key.len, revision));
+}
+
+/* Each write of a service adds what is due. */
+static void put_service(struct blx__hand *hand, const char *name, const struct blx__service *record,
+	uint64_t revision)
+{
+	BLX__CLEANUP_FREE struct blx__service *service = blx__memdup(record, sizeof *service);
+	BLX__CLEANUP_FREE char *renamed = NULL;
+
+	if (service == NULL) {
+		blx__hand_note(hand, BLX_ENOMEM);
+		return;
+	}
+	if (hand->scene->has_outcomes) {
+		blx__service_end_requests(service, false);
+	}
+	if (hand->scene->has_outcomes && blx__foreign_keys_block_host(service)) {
+		service->extra = renamed = blx__foreign_keys_rename(service);
+		blx__hand_note(hand, renamed == NULL ? BLX_ENOMEM : 0);
+	}
+	check_service(hand, name, service, revision);
+	blx__hand_identify_hosts(hand, name, service);
+	put_record(hand, BLX_RECORD_SERVICE, name, service, revision);
 }
 
 void blx__hand_put(
 	struct blx__hand *hand, int kind, const char *name, const void *record, uint64_t revision)
 {
-	BLX__CLEANUP_FREE struct blx__service *service = NULL;
-	const struct blx__record *of = blx__record_of(kind);
-	struct blx__key key;
-	int rv = blx__key_child(of->what, of->dir, name, &key, NULL);
-
 	if (kind == BLX_RECORD_SERVICE) {
-		service = blx__memdup(record, sizeof *service);
-		if (service == NULL) {
-			blx__hand_note(hand, BLX_ENOMEM);
-			return;
-		}
-		if (hand->scene->has_outcomes) {
-			blx__service_end_requests(service, false);
-		}
-		assert_step(hand, name, service, revision);
-		blx__hand_identify_hosts(hand, name, service);
-		record = service;
+		put_service(hand, name, record, revision);
+		return;
 	}
-	blx__hand_note(hand, rv != 0 ? rv
-				     : blx__record_replace(&hand->txn, of, record, key.bytes,
-					       key.len, revision));
+	if (kind == BLX_RECORD_HOST) {
+		check_node(hand, name, record, revision);
+	}
+	put_record(hand, kind, name, record, revision);
 }
 
 void blx__hand_delete(struct blx__hand *hand, int kind, const char *name)

@@ -175,6 +175,7 @@ static void forget_departed(struct blx__scene *scene, const struct blx__scene_se
 		}
 	}
 	if (changed) {
+		hand.forgets_host = true;
 		blx__hand_end(&hand, moves, NULL);
 	} else {
 		blx__hand_drop(&hand);
@@ -238,8 +239,8 @@ void blx__plan_outcomes(struct blx__scene *scene, struct blx__moves *moves)
 	struct blx__hand hand;
 
 	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
-		if (scene->has_outcomes && service->has_outcome_due && !service->moved &&
-			blx__hand_begin(&hand, scene, service->name)) {
+		if (scene->has_outcomes && (service->has_outcome_due || service->blocks_reports) &&
+			!service->moved && blx__hand_begin(&hand, scene, service->name)) {
 			blx__hand_end(&hand, moves, NULL); /* each write adds what is due */
 		}
 	}

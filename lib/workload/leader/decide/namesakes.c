@@ -164,6 +164,7 @@ static void forget_host(struct blx__hand *hand, const char *replaced)
 	char node[BLX_NAME_SIZE];
 
 	memcpy(node, replaced, sizeof node);
+	hand->forgets_host = true;
 	blx__hand_rely_on_view(hand, node); /* or the record may have the newer member */
 	blx__service_remove_member(service, node);
 	(void)blx__service_forget_left(service, node);

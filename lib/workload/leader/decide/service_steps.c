@@ -3,26 +3,15 @@
 #include "workload/leader/decide/hand.h"
 
 #include "core/base/assert.h"
+#include "store/record/service/explanation.h"
 #include "store/record/service/ports.h"
 #include "store/record/service/waiver.h"
-#include "store/record/table/names.h"
 
-#include <stdio.h>
 #include <string.h>
 
 bool blx__service_explain(struct blx__service *service, int reason, const char *text)
 {
-	char detail[BLX__DETAIL_MAX] = "";
-	bool same;
-
-	(void)snprintf(detail, sizeof detail, "%s", text);
-	blx__text_cut_whole(detail);
-	/* Compares bytes, not meanings, to find out whether a write would change anything. */
-	same = service->reason == reason &&
-	       memcmp(service->detail, detail, strlen(detail) + 1) == 0;
-	service->reason = reason;
-	memcpy(service->detail, detail, sizeof service->detail);
-	return !same;
+	return blx__explanation_set_leader(service, reason, text);
 }
 
 void blx__service_set(struct blx__service *service, int state, const char *node, int64_t time_ns)
@@ -118,7 +107,7 @@ void blx__service_give(struct blx__service *service, const char *node, uint64_t 
 	service->node_maintenance = 0;
 	service->waiver = blx__waiver_is_asked(service) ? BLX_WAIVER_GRANTED : BLX_WAIVER_NONE;
 	POST(service->stop_agreed > 0);
-	(void)blx__service_explain(service, BLX_REASON_NONE, "");
+	blx__explanations_clear(service);
 	POST(service->epoch > 0);
 }
 
@@ -170,6 +159,7 @@ void blx__service_return(struct blx__service *service)
 	PRE(service->seen_node[0] != '\0');
 
 	(void)blx__service_forget_left(service, service->seen_node);
+	(void)blx__service_explain(service, BLX_REASON_NONE, "");
 	blx__name_set(service->owner, service->seen_node);
 	service->seen = BLX_SERVICE_UNKNOWN;
 }

@@ -49,6 +49,13 @@ static bool is_in_maintenance(
 	return owner != NULL && owner->maintenance && (!owner->gone || service->awaits_host);
 }
 
+/* From cluster version 6 on, an owner writes its waiver itself (host/decide/stay_host.c). */
+static bool grants_waiver_v5(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	return !scene->has_outcomes && service->waiver == BLX_WAIVER_NONE;
+}
+
 static void explain(struct blx__hand *hand, bool waits)
 {
 	struct blx__service *record = hand->service;
@@ -89,7 +96,8 @@ bool blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *s
 		is_owned ? is_in_maintenance(service, node) : service->node_maintenance;
 	bool is_cut = is_powered_off(scene, service);
 	bool is_off = is_owned && (is_cut || service->waiver == BLX_WAIVER_HOST_OFF);
-	bool lacks_waiver = is_owned && service->waiver == BLX_WAIVER_NONE && service->awaits_host;
+	bool grants = is_owned && grants_waiver_v5(scene, service);
+	bool lacks_waiver = grants && service->awaits_host;
 	bool waits = !is_cut && is_waiting(scene, service);
 	struct blx__hand hand;
 
@@ -114,8 +122,7 @@ bool blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *s
 	} else if (is_off) {
 		blx__service_revoke(
 			hand.service); /* a host that is alive after all then stops it */
-	} else if (is_owned && service->waiver == BLX_WAIVER_NONE &&
-		   blx__waiver_is_asked(hand.service)) {
+	} else if (grants && blx__waiver_is_asked(hand.service)) {
 		hand.service->waiver = BLX_WAIVER_GRANTED;
 	}
 	explain(&hand, waits);

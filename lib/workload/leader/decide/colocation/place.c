@@ -11,6 +11,7 @@
 #include "workload/leader/decide/place/data.h"
 #include "placement/place.h"
 #include "store/record/service/address.h"
+#include "store/record/service/explanation.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -138,6 +139,7 @@ static void evict(struct placing *placing)
 	BLX__COLOCATION_FOREACH (member, &placing->all) {
 		if (strcmp(member->entry->owner, placing->home) == 0) {
 			blx__service_revoke(member->hand.service);
+			blx__explanations_clear(member->hand.service);
 			(void)blx__service_explain(member->hand.service, BLX_REASON_NONE, text);
 			member->is_changed = true;
 		}

@@ -20,6 +20,7 @@
 #include "store/record/rule/invariants.h"
 #include "store/record/table/replace.h"
 #include "store/record/rule/rule.h"
+#include "store/record/service/explanation.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -233,7 +234,7 @@ static void start_run(struct step *step, struct blx__run *run)
 	service->job_state = BLX__JOB_PENDING;
 	service->job_exit = 0;
 	blx__service_forgive(service);
-	(void)blx__service_explain(service, BLX_REASON_NONE, "");
+	blx__explanations_clear(service);
 	step->changes_job = true;
 	step->changes_service = true;
 }

@@ -4,6 +4,7 @@
 #include "core/base/time.h"
 #include "placement/place.h"
 #include "store/record/service/data_define.h"
+#include "store/record/service/explanation.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -164,7 +165,7 @@ bool blx__data_is_located(struct blx__scene *scene, const struct blx__scene_serv
 	if (is_changed && !waits) { /* as if the operator had started it there */
 		(void)snprintf(hand.service->prefer, sizeof hand.service->prefer, "%s",
 			reports.candidates[0]);
-		(void)blx__service_explain(hand.service, BLX_REASON_NONE, "");
+		blx__explanations_clear(hand.service);
 	}
 	if (is_changed && moves != NULL) {
 		blx__hand_end(&hand, moves, NULL);

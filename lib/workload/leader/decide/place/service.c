@@ -12,6 +12,7 @@
 #include "workload/leader/decide/gates.h"
 #include "workload/leader/decide/stay.h"
 #include "placement/order.h"
+#include "store/record/service/explanation.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -38,7 +39,7 @@ static void retire(struct blx__scene *scene, const struct blx__scene_service *se
 			hand.service->seen_at = scene->time_ns;
 		}
 		if (service->reason == BLX_REASON_NODE_SILENT || blx__scene_is_stranded(service)) {
-			(void)blx__service_explain(hand.service, BLX_REASON_NONE, "");
+			blx__explanations_clear(hand.service);
 		}
 		hand.service->waiver = BLX_WAIVER_NONE;
 		hand.service->node_maintenance = 0;
@@ -149,6 +150,7 @@ static void revoke(struct blx__scene *scene, const struct blx__scene_service *se
 
 	if (blx__hand_begin(&hand, scene, service->name)) {
 		blx__service_revoke(hand.service);
+		blx__explanations_clear(hand.service);
 		(void)blx__service_explain(hand.service, reason, detail);
 		blx__hand_end(&hand, moves, NULL);
 	}

@@ -23,6 +23,7 @@
 #include "store/record/vm/vm_storage.h"
 #include "store/record/service/host_id.h"
 #include "store/record/service/outcome.h"
+#include "store/record/rule/foreign_keys.h"
 
 #include <string.h>
 
@@ -87,6 +88,7 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->needs_agreement =
 		from->restart > from->restarted && blx__service_has_new_stop_timeout(from);
 	to->has_outcome_due = blx__service_has_outcome_due(from, false);
+	to->blocks_reports = blx__foreign_keys_block_host(from);
 	to->passes_check = blx__service_passes_check(from);
 	to->unreachable_ports = blx__service_unreachable(from);
 	to->grace_ms = 0;

@@ -61,7 +61,7 @@ static bool service_is_settled(
 					  : unowned_is_settled(service)) &&
 	       service->migration[0] == '\0' && service->left_count == 0 &&
 	       !service->has_replaced_host && service->gate_digest_due == 0 &&
-	       !(service->has_outcome_due && scene->has_outcomes) &&
+	       !((service->has_outcome_due || service->blocks_reports) && scene->has_outcomes) &&
 	       blx__scene_use_is_right(scene, service) &&
 	       (!service->vm || blx__scene_vm_of(scene, service->name) != NULL) &&
 	       (!blx__scene_has_deployment(service) ||

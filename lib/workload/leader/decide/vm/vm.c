@@ -33,6 +33,7 @@
 #include "store/record/vm/vm.h"
 #include "store/record/vm/vm_storage.h"
 #include "store/record/service/outcome.h"
+#include "store/record/service/explanation.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -121,7 +122,7 @@ static int begin_start(struct step *step)
 	step->service.restart = vm->restart; /* that of a removed VM may be greater */
 	step->service.restarted = vm->restart;
 	blx__service_forgive(&step->service);
-	(void)blx__service_explain(&step->service, BLX_REASON_NONE, "");
+	blx__explanations_clear(&step->service);
 	return rv;
 }
 
