@@ -315,7 +315,8 @@ static void take_status(struct blx__poll *poll)
 }
 
 /* Another process than the noted one proves the restart, unless this member knows that it has not
- * sent the call. Then systemd has restarted the unit, and without a new command. */
+ * sent the call. A process that systemd has started by Restart= may have the old definition, so it
+ * proves only a restart that brings no new one. */
 static bool is_restart_done(const struct blx__poll *poll)
 {
 	int64_t digest = poll->view->restart_digest;
@@ -324,7 +325,8 @@ static bool is_restart_done(const struct blx__poll *poll)
 	       digest != poll->state->noted_restart && blx__poll_is_restart_due(poll) &&
 	       !blx__poll_is_calling(poll) && poll->failed == NULL && poll->status != NULL &&
 	       blx__unit_is_up(poll->status) && poll->status->main_pid != 0 &&
-	       poll->status->main_pid != poll->wish->restart_pid;
+	       poll->status->main_pid != poll->wish->restart_pid &&
+	       (poll->status->restarts == 0 || !poll->wish->is_outdated);
 }
 
 /* These hold whatever the table says. */

@@ -477,6 +477,23 @@ Test(agent, a_start_that_waits_for_a_late_stop_says_so_until_that_ends)
 	cr_assert_eq(step.reason, BLX_REASON_NONE);
 }
 
+/* The member has noted the restart during RestartSec=, and was restarted before its call. */
+Test(agent, a_process_of_restart_sec_does_not_pass_for_a_new_definition)
+{
+	for (unsigned i = 0; i < 4; i++) {
+		given(BLX_UNIT_ACTIVE);
+		wish.seen = BLX_SERVICE_RUNNING;
+		wish.restart = 1;
+		wish.restart_digest = view.restart_digest = 7;
+		wish.is_outdated = i / 2;
+		status.main_pid = 100;
+		status.restarts = i % 2;
+		when_decided();
+		cr_assert_eq(step.finds_restart_done, i < 3, "%u", i);
+		cr_assert_eq(step.verb, i < 3 ? 0 : BLX_UNIT_RESTART, "%u", i);
+	}
+}
+
 /* Another version may say it in other words. */
 Test(agent, that_a_manager_is_silent_is_read_from_the_reason_and_not_from_the_text)
 {
