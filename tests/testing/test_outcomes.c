@@ -15,6 +15,7 @@ static bool runs[4];
 static bool is_held; /* no start or stop finishes */
 static unsigned refusals;
 static unsigned starts;
+static int drained = 1; /* the result of the wait for a drain */
 static void (*meanwhile)(void);
 
 static int start(const blx_workload *workload, blx_error *why, void *data)
@@ -145,6 +146,54 @@ Test(outcomes, a_start_after_an_unfinished_stop_is_done_by_a_new_run, .init = be
 	OK(blx_service_start(client, "web", &waiting, &error));
 	cr_assert(runs[1] || runs[2] || runs[3]);
 	assert_outcomes("Overruled");
+}
+
+static int await_drain(blx_client *by, void *data, blx_error *why)
+{
+	return blx_host_drain_wait(by, data, LONG_MS, why);
+}
+
+static void on_drained(int code, const blx_error *why, void *data)
+{
+	drained = code;
+}
+
+/* The member of the call is cut off from the beginning of the drain until after its end. */
+static int drain_and_undrain(bool is_completed)
+{
+	uint32_t leader = rig_leader();
+	char node[] = {'n', (char)('0' + leader), '\0'};
+	blx_client *other = rig_open(leader);
+	blx_op *op = NULL;
+
+	waiting.node = node;
+	OK(blx_service_start(client, "web", &waiting, &error));
+	OK(blx_host_set_maintenance(client, node, 1, LONG_MS, &error));
+	OK(blx_host_drain(client, node, 0, 0, &error));
+	OK(blx_async(client, await_drain, on_drained, node, &op, &error));
+	rig_sleep(1000);
+	OK(blx_testcluster_cut(cluster, leader % 3 + 1, BLX_TESTCLUSTER_ALL, &error));
+	if (is_completed) {
+		OK(blx_service_stop(other, "web", &waiting, &error));
+		OK(blx_host_drain_wait(other, node, LONG_MS, &error));
+	}
+	OK(blx_host_undrain(other, node, 0, &error));
+	OK(blx_host_set_maintenance(other, node, 0, 0, &error));
+	OK(blx_service_start(other, "web", &waiting, &error));
+	OK(blx_testcluster_heal(cluster, &error));
+	rig_sleep(LATE_MS);
+	blx_op_free(op);
+	return drained;
+}
+
+Test(outcomes, a_drain_that_was_done_stays_so_after_its_end, .init = begin, .fini = rig_end)
+{
+	cr_assert_eq(drain_and_undrain(true), 0);
+}
+
+Test(outcomes, a_drain_that_ends_early_is_overruled, .init = begin, .fini = rig_end)
+{
+	cr_assert_eq(drain_and_undrain(false), BLX_ECONFLICT);
 }
 
 static void lose_leader(void)

@@ -37,6 +37,7 @@ struct left {
 	uint64_t host_revision;
 	bool has_read;
 	bool was_draining; /* at some read of this wait */
+	bool is_refuted;   /* the last read has found services, although the drain was Done */
 	unsigned count;
 	char text[400];
 
@@ -147,6 +148,24 @@ static int read_services(struct left *left, int consistency, blx_error *error)
 	return blx__node_scan_run(&scan, error);
 }
 
+/* Services may have returned since the end of the drain, so only its stored outcome counts. */
+static int judge_ended(struct left *left, int consistency, blx_error *error)
+{
+	bool is_done = left->host.drain_result == BLX__RESULT_DONE && !left->is_refuted;
+
+	if (left->host.drain_result == BLX__RESULT_NONE) {
+		int rv = read_services(left, consistency, error);
+
+		if (rv != 0) {
+			return rv;
+		}
+		is_done = left->count == 0;
+	}
+	return is_done ? 0
+		       : blx__error_set(error, BLX_ECONFLICT,
+				 "the drain of %.64s was ended meanwhile", left->node);
+}
+
 /* While the stored outcome is open, the services are read only for the message of a timeout. */
 static int judge(struct left *left, int consistency, blx_error *error)
 {
@@ -157,8 +176,7 @@ static int judge(struct left *left, int consistency, blx_error *error)
 			       host->drain_result == BLX__RESULT_FAILED);
 
 	if (rv == 0 && left->was_draining && !host->draining) {
-		return blx__error_set(
-			error, BLX_ECONFLICT, "the drain of %.64s was ended meanwhile", left->node);
+		return judge_ended(left, consistency, error);
 	}
 	if (rv == 0 && (!is_open || consistency == BLX_READ_LINEARIZABLE ||
 			       blx__left_ms(left->await->until_ns) <= EXPLAIN_MS)) {
@@ -167,6 +185,8 @@ static int judge(struct left *left, int consistency, blx_error *error)
 	if (rv != 0 || (left->count == 0 && !is_open)) {
 		return rv;
 	}
+	left->is_refuted =
+		host->drain_result == BLX__RESULT_DONE && consistency == BLX_READ_LINEARIZABLE;
 	if (is_open) {
 		blx__await_record(left->await, BLX_RECORD_HOST, left->node, left->host_revision);
 	}
