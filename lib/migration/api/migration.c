@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "core/base/texts.h"
+#include "migration/api/migration_wait.h"
 #include "store/kv/slots.h"
 #include "store/record/rule/rule.h"
 #include "store/record/service/data_move.h"
@@ -199,7 +200,7 @@ static int migrate(blx_client *client, struct request *request, const blx_servic
 
 	const char *name = request->name;
 	const char *to = request->to;
-	struct blx__service_wait wait = {.name = name, .end = BLX__SERVICE_MOVED};
+	struct blx__migration_wait wait = {.name = name};
 	char id[BLX_ID_SIZE];
 	blx_error why = BLX_ERROR_INIT;
 	blx_service_opts opts;
@@ -231,7 +232,11 @@ static int migrate(blx_client *client, struct request *request, const blx_servic
 	BLX__WRITTEN();
 	wait.id = id;
 	wait.opts = &opts;
-	return opts.wait ? blx__service_wait_after(client, &wait, error) : 0;
+	rv = opts.wait ? blx__migration_wait(client, &wait, error) : 0;
+	if (blx__is_no_agreement(rv)) {
+		blx__error_outcome(error, BLX_OUTCOME_UNKNOWN);
+	}
+	return rv;
 }
 
 int blx_service_migrate(blx_client *client, const char *name, const char *to,
@@ -313,7 +318,7 @@ int blx_migration_wait(
 {
 	BLX__ENTER(error);
 
-	struct blx__service_wait wait = {.id = id, .end = BLX__SERVICE_MOVED};
+	struct blx__migration_wait wait = {.id = id};
 	blx_service_opts opts;
 
 	if (client == NULL || id == NULL) {
@@ -325,5 +330,5 @@ int blx_migration_wait(
 	}
 	wait.until_ns = blx__until_ns(opts.timeout_ms);
 	wait.opts = &opts;
-	return blx__service_wait(client, &wait, error);
+	return blx__migration_wait(client, &wait, error);
 }

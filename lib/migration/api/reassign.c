@@ -9,6 +9,7 @@
 #include "core/base/opts.h"
 #include "workload/leader/decide/hand.h"
 #include "placement/place.h"
+#include "store/record/service/explanation.h"
 
 #include <blixard/placement.h>
 #include <blixard/service.h>
@@ -114,7 +115,7 @@ static int change(void *record, int exists, void *data, blx_error *error)
 	if (rv == 0) {
 		blx__service_revoke(service);
 		memcpy(service->prefer, what->to, sizeof service->prefer);
-		(void)blx__service_explain(service, BLX_REASON_NONE, "");
+		blx__explanations_clear(service);
 		what->request = service->wanted == BLX_SERVICE_RUNNING
 					? blx__service_add_request(service)
 					: 0;
@@ -128,7 +129,8 @@ int blx_service_reassign(blx_client *client, const char *name, const char *old_n
 	BLX__ENTER_WRITE(error);
 
 	struct reassignment what = {.client = client, .name = name, .from = old_node};
-	struct blx__service_wait wait = {.name = name, .end = BLX__SERVICE_RUNS, .from = old_node};
+	struct blx__request_wait wait = {
+		.name = name, .wanted = BLX_SERVICE_RUNNING, .from = old_node};
 	blx_service_opts opts;
 	int rv;
 
@@ -152,5 +154,5 @@ int blx_service_reassign(blx_client *client, const char *name, const char *old_n
 	}
 	BLX__WRITTEN();
 	wait.request = what.request;
-	return opts.wait ? blx__service_wait_after(client, &wait, error) : 0;
+	return opts.wait ? blx__request_wait(client, &wait, error) : 0;
 }

@@ -2,11 +2,8 @@
 /* Starts, stops and restarts VMs. */
 #include "workload/define/vm.h"
 
-#include "client/kit/await.h"
 #include "client/kit/change.h"
 #include "client/kit/load.h"
-#include "client/kit/verdict.h"
-#include "store/record/table/public.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
@@ -110,118 +107,6 @@ static int change_and_note(void *record, int exists, void *data, blx_error *erro
 	return rv;
 }
 
-/* ---- waiting -------------------------------------------------------------------- */
-
-static int tell_outcome(
-	const struct wish *wish, const struct blx__outcome *outcome, blx_error *error)
-{
-	switch (outcome->result) {
-	case BLX__RESULT_DONE:
-		return 0;
-	case BLX__RESULT_FAILED:
-		return outcome->reason == BLX_REASON_NO_PLACE
-			       ? blx__error_set(error, BLX_ENOPLACE, "%s", outcome->cause)
-			       : blx__error_set(error, BLX_EFAILED, BLX__TEXT_VM_START_FAILED "%s",
-					 outcome->cause);
-	case BLX__RESULT_OVERRULED:
-		return wish->wanted == BLX_SERVICE_RUNNING
-			       ? blx__error_set(error, BLX_ECONFLICT,
-					 "start %s: it was stopped meanwhile", wish->name)
-			       : blx__error_set(error, BLX_ECONFLICT,
-					 "stop %s: it was started again", wish->name);
-	default:
-		return BLX__AWAIT_PENDING;
-	}
-}
-
-static int judge(const struct wish *wish, struct blx__vm *vm, bool is_ready, blx_error *error)
-{
-	const struct blx__outcome *stored;
-	struct blx__outcome present;
-
-	if (wish->request == 0) {
-		blx__vm_judge(vm, wish->wanted, is_ready, &present);
-		return tell_outcome(wish, &present, error);
-	}
-	if (blx__requests_last(&vm->requests) < wish->request) {
-		return blx__error_set(
-			error, BLX_ECONFLICT, "%s: its record was replaced meanwhile", wish->name);
-	}
-	blx__vm_add_outcomes_v5(vm, is_ready);
-	stored = blx__requests_find(&vm->requests, wish->request);
-	return stored != NULL ? tell_outcome(wish, stored, error) : BLX__AWAIT_PENDING;
-}
-
-static void tell(const struct wish *wish, const struct blx__vm *vm, uint64_t revision)
-{
-	blx_record *record = NULL;
-
-	/* Without memory, the program misses this state. */
-	if (wish->opts.on_progress != NULL &&
-		blx__record_wrap(BLX_RECORD_VM, vm, revision, &record, NULL) == 0) {
-		wish->opts.on_progress(wish->name, record, wish->opts.data);
-	}
-	blx_record_free(record);
-}
-
-struct look {
-	const struct wish *wish; /* borrowed */
-	struct blx__vm vm;
-};
-
-/* Reads linearizably, because an older record may still have the end of the start before. */
-static int check(struct blx__await *await, blx_error *error)
-{
-	struct look *look = await->data;
-	const struct wish *wish = look->wish;
-	struct blx__verdict_reader reader = {.client = await->client, .until_ns = await->until_ns};
-	char cause[BLX_CAUSE_SIZE];
-	int verdict;
-	struct blx__vm *vm = &look->vm;
-	uint64_t revision;
-	int rv = blx__record_load_consistent(await->client, BLX_RECORD_VM, wish->name,
-		blx__left_ms(wish->until_ns), vm, &revision, error);
-
-	if (rv != 0) {
-		return rv;
-	}
-	if (revision != await->revision) {
-		tell(wish, vm, revision);
-	}
-	blx__await_record(await, BLX_RECORD_VM, wish->name, revision);
-	verdict = blx__verdict_read_vm(&reader, vm, cause);
-	blx__verdict_reader_finish(&reader);
-	rv = judge(wish, vm, verdict == BLX_VERDICT_READY, error);
-	if (rv == BLX__AWAIT_PENDING) {
-		(void)blx__error_set(error, BLX_ETIMEOUT,
-			"%s: not finished in time%s%s; the attempt continues", wish->name,
-			cause[0] != '\0' ? ": " : "", cause);
-	}
-	blx__record_clear(BLX_RECORD_VM, vm);
-	return rv;
-}
-
-static int wait_for(blx_client *client, const struct wish *wish, blx_error *error)
-{
-	BLX__CLEANUP_FREE struct look *look = blx__calloc(1, sizeof *look);
-	struct blx__await await = {.client = client,
-		.until_ns = wish->until_ns,
-		.poll_ms = BLX__AWAIT_POLL_MS,
-		.check = check,
-		.data = look};
-	int rv;
-
-	if (look == NULL) {
-		return blx__error_set(error, BLX_ENOMEM, "wait: out of memory");
-	}
-	look->wish = wish;
-	rv = blx__await(&await, error);
-	if (blx__is_no_agreement(rv)) {
-		blx__error_outcome(error, BLX_OUTCOME_UNKNOWN);
-	}
-	return rv;
-}
-
 /* ---- the calls ------------------------------------------------------------------ */
 
 static int check_start(blx_client *client, struct wish *wish, blx_error *error)
@@ -252,6 +137,7 @@ static int want(blx_client *client, const char *name, const blx_vm_opts *opts,
 	struct wish wish = {.name = name,
 		.change = change,
 		.wanted = change == change_stop ? BLX_SERVICE_STOPPED : BLX_SERVICE_RUNNING};
+	struct blx__request_wait wait = {.name = name, .vm_opts = &wish.opts};
 	blx_error why = BLX_ERROR_INIT;
 	int rv;
 
@@ -271,7 +157,10 @@ static int want(blx_client *client, const char *name, const blx_vm_opts *opts,
 		return rv;
 	}
 	BLX__WRITTEN();
-	return wish.opts.wait ? wait_for(client, &wish, error) : 0;
+	wait.wanted = wish.wanted;
+	wait.request = wish.request;
+	wait.until_ns = wish.until_ns;
+	return wish.opts.wait ? blx__request_wait(client, &wait, error) : 0;
 }
 
 int blx_vm_start(blx_client *client, const char *name, const blx_vm_opts *opts, blx_error *error)

@@ -191,11 +191,12 @@ static int check_restart(blx_client *client, const char *name, uint64_t until_ns
 }
 
 static int want(blx_client *client, const char *name, const blx_service_opts *user_opts,
-	blx__change_fn *change, enum blx__service_end end, blx_error *error)
+	blx__change_fn *change, blx_error *error)
 {
 	BLX__WRITES(error);
 
-	struct blx__service_wait wait = {.name = name, .end = end};
+	struct blx__request_wait wait = {.name = name,
+		.wanted = change == change_stop ? BLX_SERVICE_STOPPED : BLX_SERVICE_RUNNING};
 	struct wish wish = {.name = name, .change = change};
 	blx_service_opts opts;
 	blx_error why = BLX_ERROR_INIT;
@@ -233,26 +234,26 @@ static int want(blx_client *client, const char *name, const blx_service_opts *us
 	BLX__WRITTEN();
 	wait.request = wish.request;
 	wait.is_restart = change == change_restart;
-	return opts.wait ? blx__service_wait_after(client, &wait, error) : 0;
+	return opts.wait ? blx__request_wait(client, &wait, error) : 0;
 }
 
 int blx_service_start(
 	blx_client *client, const char *name, const blx_service_opts *opts, blx_error *error)
 {
 	BLX__ENTER(error);
-	return want(client, name, opts, change_start, BLX__SERVICE_RUNS, error);
+	return want(client, name, opts, change_start, error);
 }
 
 int blx_service_stop(
 	blx_client *client, const char *name, const blx_service_opts *opts, blx_error *error)
 {
 	BLX__ENTER(error);
-	return want(client, name, opts, change_stop, BLX__SERVICE_RESTS, error);
+	return want(client, name, opts, change_stop, error);
 }
 
 int blx_service_restart(
 	blx_client *client, const char *name, const blx_service_opts *opts, blx_error *error)
 {
 	BLX__ENTER(error);
-	return want(client, name, opts, change_restart, BLX__SERVICE_RUNS, error);
+	return want(client, name, opts, change_restart, error);
 }

@@ -503,6 +503,10 @@ Test(service, how_a_migration_ended_is_told, .init = begin, .fini = end)
 		cr_assert_eq(blx_migration_wait(one.client, "m", &opts, &one.error), ends[i].code);
 		cr_assert_str_eq(one.error.message, ends[i].error);
 	}
+	/* A stored result counts, and not what the other fields suggest. */
+	migration.result = BLX__RESULT_DONE;
+	put_own(BLX_RECORD_MIGRATED, "m", &migration);
+	cr_assert_eq(blx_migration_wait(one.client, "m", &opts, &one.error), 0);
 }
 
 Test(service, ids_sort_by_time_and_are_made_once, .init = begin, .fini = end)
