@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a wait waits for, and how long that may last. What cannot be read ends no wait. */
+/* What a wait waits for, and how long that may last. How it ends is the stored outcome, which the
+ * call reads. What cannot be read ends no wait. */
 #include "cli.h"
 
-/* The levels of "after" that are judged. A deeper one counts as in progress. */
-#define DEPTH_MAX 3
+#include "../../lib/ops/base/prerequisites.h"
 
 struct state {
 	blx_record *record; /* owned: of a VM, or else of a service; NULL: there is none */
@@ -126,77 +126,38 @@ static void add_silent_nodes(
 
 /* ---- starts and rollouts -------------------------------------------------------- */
 
-static enum patience judge_all(const struct ctx *ctx, const json_t *names, int depth);
-
-static enum patience judge_state(const struct ctx *ctx, const struct state *state, int depth)
-{
-	enum patience patience = blx__patience_with_record(state->record, state->verdict.verdict);
-
-	if (patience == PATIENCE_ALL &&
-		blx_record_integer(state->record, "reason") == BLX_REASON_DEPENDENCY_PENDING) {
-		json_t *whole = record_whole(state->record);
-
-		patience = judge_all(ctx, json_object_get(whole, "after"), depth);
-		json_decref(whole);
-	}
-	return patience;
-}
-
-static enum patience judge_status(const struct ctx *ctx, const json_t *status, int depth)
-{
-	const json_t *after = json_object_get(json_object_get(status, "definition"), "after");
-	enum patience own = blx__patience_with_rollout(status);
-	enum patience others =
-		blx__may_await_after(status) && !status_is(status, "rollout", "Reverting")
-			? judge_all(ctx, after, depth)
-			: PATIENCE_ALL;
-
-	return own < others ? own : others;
-}
-
 /* A job that has no run in progress may have succeeded, or may be due later. */
-static enum patience judge_prerequisite(const struct ctx *ctx, const char *name, int depth)
+static enum patience judge_job(
+	struct prerequisites *all, const char *name, const blx_record *service)
 {
-	struct state state = read_state(ctx, name);
-	json_t *status = state.record == NULL ? read_deployment(ctx, name) : NULL;
-	enum patience patience = PATIENCE_LONG;
+	struct verdict verdict;
 
-	if (state.record != NULL &&
-		(blx_record_integer(state.record, "job_state") == 0 ||
-			blx_record_integer(state.record, "wanted") == BLX_SERVICE_RUNNING)) {
-		patience = judge_state(ctx, &state, depth);
-	} else if (blx__has_copy_ready(status) || state.record != NULL) {
-		patience = PATIENCE_ALL;
-	} else if (blx__has_given_up(status)) {
-		patience = PATIENCE_NONE;
-	} else if (status != NULL) {
-		patience = judge_status(ctx, status, depth);
+	if (blx_record_integer(service, "wanted") != BLX_SERVICE_RUNNING) {
+		return PATIENCE_ALL;
 	}
-	blx_record_free(state.record);
-	json_decref(status);
-	return patience;
+	blx__verdicts_ask(all->verdicts, name, service, &verdict);
+	return blx__patience_with_start(all, service, verdict.verdict);
 }
 
-static enum patience judge_all(const struct ctx *ctx, const json_t *names, int depth)
+/* Of a service or a VM if state is not NULL, and otherwise of a deployment. */
+static enum patience judge(const struct ctx *ctx, const struct state *state, const json_t *status)
 {
-	enum patience least = PATIENCE_ALL;
+	struct verdicts verdicts = {.client = ctx->client, .opts = *READ_LATEST(ctx)};
+	struct prerequisites all = {&verdicts, PATIENCE_LONG, judge_job};
+	enum patience patience = state != NULL ? blx__patience_with_start(&all, state->record,
+							 state->verdict.verdict)
+					       : blx__patience_with_copies(&all, status);
 
-	FOREACH_ITEM (name, depth < DEPTH_MAX ? names : NULL) {
-		enum patience one =
-			json_is_string(name)
-				? judge_prerequisite(ctx, json_string_value(name), depth + 1)
-				: PATIENCE_ALL;
-
-		least = one < least ? one : least;
-	}
-	return least;
+	blx__prerequisites_finish(&all);
+	blx__verdicts_finish(&verdicts);
+	return patience;
 }
 
 enum patience wait_judge_start(
 	const struct ctx *ctx, const struct wait *wait, char cause[BLX_ERROR_MESSAGE_SIZE])
 {
 	struct state state = read_state(ctx, wait->name);
-	enum patience patience = state.record != NULL ? judge_state(ctx, &state, 0) : PATIENCE_ALL;
+	enum patience patience = state.record != NULL ? judge(ctx, &state, NULL) : PATIENCE_ALL;
 
 	set_cause(cause, wait->name, state.verdict.cause);
 	blx_record_free(state.record);
@@ -210,7 +171,7 @@ enum patience wait_judge_rollout(
 	/* The call does not wait for a promotion, but for copies that start or stop meanwhile. */
 	enum patience patience = status_is(status, "rollout", "AwaitingPromotion")
 					 ? PATIENCE_ALL
-					 : judge_status(ctx, status, 0);
+					 : judge(ctx, NULL, status);
 
 	if (cause[0] == '\0') { /* the call would fail now, but waits for a revert or a retry */
 		set_cause(cause, wait->name,

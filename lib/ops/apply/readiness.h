@@ -4,8 +4,7 @@
 #ifndef BLX_APPLY_READINESS_H
 #define BLX_APPLY_READINESS_H
 
-#include "ops/base/patience.h"
-#include "ops/base/verdicts.h"
+#include "ops/base/prerequisites.h"
 
 #include <blixard/placement.h>
 
@@ -23,12 +22,18 @@ struct readiness {
 	char cause[BLX_ERROR_MESSAGE_SIZE]; /* empty if it is ready */
 };
 
-/* One pass over all that is awaited. Set the client and the options of verdicts, the times,
- * and failed_before, which is an empty object for the first pass. */
+#define READY       ((struct readiness){.is_ready = true, .patience = PATIENCE_ALL})
+
+#define UNCONFIRMED " may still run on a host that has not confirmed its stop"
+
+__attribute__((format(printf, 2, 3))) struct readiness blx__unready(
+	enum patience patience, const char *format, ...);
+
+/* One pass over all that is awaited. */
 struct readiness_pass {
 	struct verdicts verdicts;
+	struct prerequisites prerequisites;
 	int64_t deadline_ms;    /* of the wait */
-	json_t *prerequisites;  /* owned; by name, the patience with what others are "after" */
 	json_t *failed_before;  /* borrowed; by deployment, see retry_judge() */
 	int64_t begun_ms;       /* of the wait */
 	blx_place_model *model; /* owned; read at its first use */
@@ -36,9 +41,27 @@ struct readiness_pass {
 	blx_error error;        /* of a failed read, which ends the pass */
 };
 
-/* Judges an item of effects->awaited. The result has no meaning if pass->error has a code. */
-void blx__readiness_judge(
-	struct readiness_pass *pass, const json_t *awaited, struct readiness *ret_readiness);
-void blx__readiness_pass_finish(struct readiness_pass *pass);
+/* Each judges an item of effects->awaited. The result has no meaning if pass->error has a code. */
+struct readiness blx__readiness_of_instance(struct readiness_pass *pass, const json_t *awaited);
+struct readiness blx__readiness_of_deployment(struct readiness_pass *pass, const json_t *awaited);
+struct readiness blx__readiness_of_job(struct readiness_pass *pass, const json_t *awaited);
+
+/* For pass->prerequisites. */
+enum patience blx__readiness_with_job(
+	struct prerequisites *all, const char *name, const blx_record *service);
+
+/* By the verdict on a service or a VM that is to run. */
+struct readiness blx__readiness_of_record(
+	struct readiness_pass *pass, const char *name, const blx_record *record);
+
+/* An error that concerns only this record is its cause. Any other one ends the pass. */
+struct readiness blx__readiness_unreadable(struct readiness_pass *pass, const blx_error *why);
+
+typedef int status_fn(blx_client *client, const char *name, const blx_read_opts *opts,
+	char **ret_json, blx_error *error);
+
+/* Returns NULL after an error. */
+json_t *blx__readiness_status(
+	struct readiness_pass *pass, status_fn *read, const char *name, blx_error *error);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/apply/wait.h"
 
+#include "core/base/assert.h"
 #include "core/base/error.h"
 #include "ops/apply/readiness.h"
 #include "ops/apply/run.h"
@@ -51,12 +52,32 @@ static bool readiness_is_same(const struct readiness *a, const struct readiness 
 	       a->failed_at == b->failed_at;
 }
 
+static struct readiness pass_judge(struct readiness_pass *pass, const json_t *awaited)
+{
+	struct readiness readiness;
+
+	if (blx__field_is(awaited, "kind", "deployment")) {
+		readiness = blx__readiness_of_deployment(pass, awaited);
+	} else if (blx__field_is(awaited, "kind", "job")) {
+		readiness = blx__readiness_of_job(pass, awaited);
+	} else {
+		readiness = blx__readiness_of_instance(pass, awaited);
+	}
+	if (pass->verdicts.error.code != 0) {
+		(void)blx__readiness_unreadable(pass, &pass->verdicts.error);
+		pass->verdicts.error.code = 0;
+	}
+	POST(!readiness.is_ready || readiness.cause[0] == '\0');
+	return readiness;
+}
+
 /* Unless is_whole, it leaves out what was stable. */
 static int wait_pass(struct wait *wait, bool is_whole, blx_error *error)
 {
 	struct readiness_pass pass = {
 		.verdicts = {.client = wait->client,
 			.opts = {sizeof(blx_read_opts), .consistency = BLX_READ_LINEARIZABLE}},
+		.prerequisites = {&pass.verdicts, PATIENCE_NONE, blx__readiness_with_job},
 		.deadline_ms = wait->deadline_ms,
 		.failed_before = wait->failed_before,
 		.begun_ms = wait->begun_ms,
@@ -69,7 +90,7 @@ static int wait_pass(struct wait *wait, bool is_whole, blx_error *error)
 		if (entry_is_stable(entry, wait->read_ms) && !is_whole) {
 			continue;
 		}
-		blx__readiness_judge(&pass, json_array_get(wait->awaited, i), &now);
+		now = pass_judge(&pass, json_array_get(wait->awaited, i));
 		if (pass.error.code == 0) {
 			bool is_same =
 				entry->is_judged && readiness_is_same(&now, &entry->readiness);
@@ -78,7 +99,9 @@ static int wait_pass(struct wait *wait, bool is_whole, blx_error *error)
 				now, is_same ? entry->since_ms : blx__timeout_clock_ms(), true};
 		}
 	}
-	blx__readiness_pass_finish(&pass);
+	blx__verdicts_finish(&pass.verdicts);
+	blx__prerequisites_finish(&pass.prerequisites);
+	blx_place_model_free(pass.model);
 	/* What is ready may be the definition of another writer. */
 	if (pass.error.code == 0 && is_whole && wait->desired != NULL && wait_is_all_ready(wait)) {
 		(void)blx__run_confirm(wait->client, wait->desired, &pass.error);

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The readiness of a job, by the stored state of its last run. */
+#include "ops/apply/readiness.h"
+
+#include "core/base/assert.h"
+#include "ops/base/json.h"
+
+static const json_t *latest_run(const json_t *status)
+{
+	const json_t *runs = json_object_get(status, "runs");
+	const json_t *latest = NULL;
+
+	for (size_t i = 0; i < json_array_size(runs); i++) {
+		const json_t *run = json_array_get(runs, i);
+
+		if (blx__field_number(run, "number") > blx__field_number(latest, "number")) {
+			latest = run;
+		}
+	}
+	return latest;
+}
+
+/* The service tells why a run does not start. The job tells how it has ended. */
+static struct readiness run_judge(struct readiness_pass *pass, const char *name)
+{
+	struct readiness readiness = blx__unready(PATIENCE_ALL, "its run has not ended");
+	blx_error why = BLX_ERROR_INIT;
+	blx_record *service = NULL;
+
+	if (blx_record_get(pass->verdicts.client, BLX_RECORD_SERVICE, name, &pass->verdicts.opts,
+		    &service, &why) != 0) {
+		return blx__readiness_unreadable(pass, &why);
+	}
+	if (blx_record_integer(service, "wanted") == BLX_SERVICE_RUNNING &&
+		!blx__has_failed(service)) {
+		struct readiness start = blx__readiness_of_record(pass, name, service);
+
+		readiness = start.is_ready ? readiness : start;
+	}
+	blx_record_free(service);
+	return readiness;
+}
+
+/* A job is ready as "after" has it (docs/operate/checks.md). One that is suspended is left
+ * alone. */
+static struct readiness job_judge(
+	struct readiness_pass *pass, const char *name, bool is_prerequisite)
+{
+	blx_error why = BLX_ERROR_INIT;
+	json_t *status = blx__readiness_status(pass, blx_job_status, name, &why);
+	const json_t *run = latest_run(status);
+	const char *detail = blx__field_string(run, "detail");
+	struct readiness readiness;
+
+	if (status == NULL) {
+		return blx__readiness_unreadable(pass, &why);
+	}
+	if (blx__field_is(run, "state", "Succeeded") ||
+		(!blx__field_is(status, "calendar", "") &&
+			!blx__field_is(status, "succeeded_at", "")) ||
+		(!is_prerequisite && json_is_true(json_object_get(status, "suspended")))) {
+		readiness = READY;
+	} else if (run == NULL) {
+		readiness = blx__unready(PATIENCE_NONE, "it has no run");
+	} else if (blx__field_is(run, "state", "Queued") ||
+		   blx__field_is(run, "state", "Starting") ||
+		   blx__field_is(run, "state", "Running")) {
+		readiness = run_judge(pass, name);
+	} else {
+		readiness = blx__unready(PATIENCE_NONE, "its run %.0f has ended as %s%s%s",
+			blx__field_number(run, "number"), blx__field_string(run, "state"),
+			detail[0] != '\0' ? ": " : "", detail);
+	}
+	json_decref(status);
+	return readiness;
+}
+
+struct readiness blx__readiness_of_job(struct readiness_pass *pass, const json_t *awaited)
+{
+	return job_judge(pass, blx__field_string(awaited, "name"), false);
+}
+
+enum patience blx__readiness_with_job(
+	struct prerequisites *all, const char *name, const blx_record *service)
+{
+	return job_judge(blx__container_of(all, struct readiness_pass, prerequisites), name, true)
+		.patience;
+}
