@@ -156,7 +156,11 @@ class Archives(Store):
             archive.writestr("\u00e4", "x")
         for package in [zipped.getvalue(), *(tar(entry("\u00e4", b"x"), mode="w:" + kind)
                                              for kind in ("gz", "bz2", "xz"))]:
-            self.assertEqual((self.install(package) / "\u00e4").read_bytes(), b"x")
+            names = {} if package.startswith(b"PK") else {"names": "latest"}
+            self.assertEqual((self.install(package, **names) / "\u00e4").read_bytes(), b"x")
+
+    def test_many_files(self):
+        self.assertEqual(len(os.listdir(self.install(tar(*(entry(str(i)) for i in range(501)))))), 501)
 
     def test_nothing_leaves_the_directory(self):
         for entries, text in [

@@ -18,6 +18,9 @@
 /* A sync of the log may have to wait for this many bytes of a program. */
 #define DIRTY_MAX (4 * MIB)
 
+/* A program with more entries is synced with its whole file system. */
+#define SYNCS_MAX 500
+
 #define WALK_FDS  16
 
 static uint64_t reserve_of(uint64_t total, uint64_t reserve)
@@ -99,11 +102,15 @@ static int sync_entry(const char *path, const struct stat *status, int type, str
 		       : -program_fail(syncing, "sync", path + where->base);
 }
 
-/* Not syncfs(), which would also wait for the data of all services. */
+/* syncfs() also waits for the data of all services, but each fsync() flushes the disk's cache. */
 int program_sync_part(struct program *program)
 {
 	int rv;
 
+	if (program->entries > SYNCS_MAX) {
+		return syncfs(program->part_fd) == 0 ? 0
+						     : program_fail(program, "sync", program->part);
+	}
 	syncing = program;
 	rv = nftw(program->part, sync_entry, WALK_FDS, FTW_PHYS | FTW_DEPTH);
 	syncing = NULL;

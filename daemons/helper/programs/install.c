@@ -185,10 +185,7 @@ static int verify(struct program *program)
  */
 static bool looks_like_tar(int fd)
 {
-	static const char *const magics[] = {"\x1f\x8b", "BZh",
-		"\xfd"
-		"7zXZ",
-		"\x28\xb5\x2f\xfd"};
+	static const char *const magics[] = {"\x1f\x8b", "BZh", "\3757zXZ", "\x28\xb5\x2f\xfd"};
 	char head[TAR_MAGIC_AT + sizeof "ustar"] = {0};
 	bool is_tar = pread(fd, head, sizeof head, 0) > 0 &&
 		      memcmp(head + TAR_MAGIC_AT, "ustar", strlen("ustar")) == 0;

@@ -33,11 +33,12 @@ struct program {
 	char part[PROGRAM_PATH_SIZE]; /* the name of DIGEST.part */
 	int lock_fd;                  /* all three owned; -1: not open */
 	int part_fd;
-	int package_fd;  /* in part_fd */
-	uint64_t done;   /* bytes of the package that have arrived */
-	uint64_t size;   /* of the package; 0: unknown */
-	uint64_t dirty;  /* bytes written since the last wait for the disk */
-	int64_t told_ms; /* time of the last line of progress */
+	int package_fd;   /* in part_fd */
+	uint64_t done;    /* bytes of the package that have arrived */
+	uint64_t size;    /* of the package; 0: unknown */
+	uint64_t entries; /* that were unpacked */
+	uint64_t dirty;   /* bytes written since the last wait for the disk */
+	int64_t told_ms;  /* time of the last line of progress */
 };
 
 /* Takes the digest from the request. Call program_finish() also after a failure. */

@@ -242,5 +242,6 @@ int program_unpack(struct program *program, int dir_fd)
 	(void)close(package_fd);
 	rv = rv != 0 ? rv : take_records(unpack, &child);
 	child_finish(&child);
+	program->entries = unpack->totals.entries;
 	return rv;
 }
