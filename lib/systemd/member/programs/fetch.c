@@ -14,8 +14,12 @@
 /* The helper sends progress twice a second, but not while a disk blocks it. */
 #define HELPER_SILENCE_MS 120000
 
-#define PAUSE_FIRST_MS    1000
-#define PAUSE_MAX_MS      30000
+/* In a running site nearly every node has the program. Nobody has a new one, so asking all nodes
+ * before the URL would start a helper for each pair of them. */
+#define NODES_BEFORE_URL 2
+
+#define PAUSE_FIRST_MS   1000
+#define PAUSE_MAX_MS     30000
 /* Each member that is asked starts a process. */
 #define PAUSE_PER_NODE_MS 10000
 /* After an attempt that has transferred a package in vain. */
@@ -412,7 +416,10 @@ static void give_up(struct blx__program_fetch *fetch)
 /* The helper is asked even without a source, because it may have the program already. */
 static void try_next(struct blx__program_fetch *fetch)
 {
-	const char *node = choose_node(fetch, true);
+	const char *known = choose_node(fetch, true);
+	const char *node = known != NULL || fetch->asked >= NODES_BEFORE_URL
+				   ? known
+				   : choose_node(fetch, false);
 	const char *url = node == NULL ? choose_url(fetch) : NULL;
 	bool is_first = fetch->talk == NULL && fetch->asked == 0 && !fetch->is_download;
 

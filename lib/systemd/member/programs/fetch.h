@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * One attempt to get a program. It tries the nodes that are known to have it, then its URLs, and
- * then all other members. A node continues at the byte where the previous source has ended.
+ * One attempt to get a program. It tries the nodes that are known to have it and a few others, then
+ * its URLs, and then all other members. A node continues at the byte where the previous source has
+ * ended.
  */
 #ifndef BLX_PROGRAMS_FETCH_H
 #define BLX_PROGRAMS_FETCH_H

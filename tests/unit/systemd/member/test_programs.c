@@ -416,19 +416,22 @@ Test(programs, a_node_with_damaged_bytes_is_passed_over, .init = begin, .fini = 
 	cr_assert_eq(state().phase, BLX__PROGRAM_PRESENT);
 }
 
-Test(programs, the_other_members_come_after_the_url, .init = begin, .fini = end)
+Test(programs, the_url_comes_after_two_nodes_and_before_the_others, .init = begin, .fini = end)
 {
-	only_connected(2, 2);
 	download_code = "EFAILED";
-	want("p0", "http://x/a.tar");
+	want(NULL, "http://x/a.tar");
 
 	pass(500);
-	EXPECT("list downloadA receiveA p2@0 ");
+	for (char *at = events; (at = strstr(at, " p")) != NULL; at++) {
+		at[2] = 'N'; /* their order is random */
+	}
+	EXPECT("list receiveA pN@0 pN@0 downloadA receiveA pN@0 ");
 	cr_assert(state().phase == BLX__PROGRAM_FAILED);
 	cr_assert_str_eq(state().cause, "download: EFAILED");
 
 	download_code = "OK";
-	want("p0", "http://y/a.tar");
+	only_connected(1, 0);
+	want(NULL, "http://y/a.tar");
 	cr_assert_eq(state().phase, BLX__PROGRAM_ABSENT);
 	pass(TICK_MS);
 	EXPECT("downloadA ");
@@ -480,10 +483,11 @@ Test(programs, an_upload_or_a_new_node_ends_the_pause, .init = begin, .fini = en
 Test(programs, a_busy_node_is_no_failure, .init = begin, .fini = end)
 {
 	peers[0] = (struct peer){PACKAGE, .is_busy = true};
+	only_connected(0, 1);
 	want("p0", NULL);
 
 	pass(500);
-	EXPECT("list receiveA p0@0 ");
+	EXPECT("list receiveA p0@0 p1@0 ");
 	cr_assert_eq(state().phase, BLX__PROGRAM_ABSENT);
 	peers[0].is_busy = false;
 	pass(1000);
@@ -506,6 +510,7 @@ Test(programs, a_fault_of_this_host_asks_no_node, .init = begin, .fini = end)
 
 Test(programs, a_file_gets_the_name_that_a_new_url_gives_it, .init = begin, .fini = end)
 {
+	only_connected(1, 0);
 	want(NULL, "http://x/old?a=b");
 	pass(500);
 	cr_assert_str_eq(disk[0].names, "old");
