@@ -12,6 +12,11 @@
 #include <stdio.h>
 #include <string.h>
 
+/* Each transfer of a program puts a piece before the heartbeats on this host's link. A reader that
+ * has been silent for this time counts as gone. */
+#define PROGRAM_READERS_MAX 4
+#define READER_SILENCE_MS   5000
+
 enum state { OPEN = 0, CUT, CLOSING };
 
 struct channel {
@@ -272,6 +277,27 @@ static int open_channel(struct blx__channels *channels, const struct blx__subjec
 
 /* ---- requests ---------------------------------------------------------------------- */
 
+/* The first read brings the helper's answer, so a member that lacks the program is never busy. */
+static bool is_one_reader_too_many(
+	struct blx__channels *channels, const struct channel *newer, uint64_t offset)
+{
+	struct blx__list *link;
+	unsigned readers = 0;
+
+	if (newer->spec.kind != BLX__CHANNEL_PROGRAM_READ || newer->relay.in_offset > 0 ||
+		offset == 0) {
+		return false;
+	}
+	blx__list_foreach (link, &channels->all) {
+		const struct channel *channel = channel_of(link);
+
+		readers += channel->state == OPEN && channel->spec.kind == newer->spec.kind &&
+			   channel->relay.in_offset > 0 &&
+			   newer->used_ms - channel->used_ms < READER_SILENCE_MS;
+	}
+	return readers >= PROGRAM_READERS_MAX;
+}
+
 static void transfer(struct blx__channels *channels, struct channel *channel,
 	struct blx__request *request, const struct blx__channel_ask *ask)
 {
@@ -285,7 +311,9 @@ static void transfer(struct blx__channels *channels, struct channel *channel,
 		return;
 	}
 	channel->used_ms = blx__mono_ms(blx__group_env(channels->group));
-	if (ask->step == BLX__CHANNEL_READ) {
+	if (is_one_reader_too_many(channels, channel, ask->offset)) {
+		blx__request_fail(request, BLX_EBUSY, "the member sends enough programs already");
+	} else if (ask->step == BLX__CHANNEL_READ) {
 		blx__relay_read(&channel->relay, request, ask);
 	} else if (blx__channel_row(channel->spec.kind)->is_two_way) {
 		blx__relay_write(&channel->relay, request, ask);

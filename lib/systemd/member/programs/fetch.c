@@ -426,7 +426,7 @@ static void try_next(struct blx__program_fetch *fetch)
 	if (node == NULL && url == NULL && !fetch->has_met_busy) {
 		node = choose_node(fetch, false);
 	}
-	if (node == NULL && url == NULL && fetch->has_advanced) {
+	if (node == NULL && url == NULL && fetch->has_advanced && !fetch->has_met_busy) {
 		fetch->has_advanced = false; /* a slow node gets further each time */
 		blx__buf_reset(&fetch->tried_nodes.buf);
 		node = choose_node(fetch, true);

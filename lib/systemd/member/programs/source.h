@@ -16,7 +16,7 @@ struct blx__program_source_cbs {
 	/* The next bytes, possibly none, of a package with this size. The source then waits for
 	 * blx__program_source_read(). */
 	void (*on_bytes)(void *data, uint64_t size, const uint8_t *bytes, size_t len);
-	/* BLX_ENOENT: the node lacks the program. BLX_EBUSY: it has too many channels. */
+	/* BLX_ENOENT: the node lacks the program. BLX_EBUSY: it sends to enough others. */
 	void (*on_failure)(void *data, const blx_error *why);
 };
 

@@ -681,3 +681,23 @@ Test(channels, only_members_and_administrators_read_programs, .init = begin, .fi
 	asker = &root;
 	cr_assert_eq(OPEN(1, PROGRAM_READ, "", .digest = DIGEST), 0);
 }
+
+Test(channels, a_member_sends_four_programs_at_a_time, .init = begin, .fini = end)
+{
+	struct blx__listener *listener;
+
+	cr_assert_eq(net.net.ops->listen(&net.net, "unix:" BLX__PROGRAMS_SOCKET, on_accept, NULL,
+			     &listener, NULL),
+		0);
+	for (uint64_t id = 0; id < 5; id++) {
+		cr_assert_eq(OPEN(id, PROGRAM_READ, "", .digest = DIGEST), 0);
+		say("ab", 2);
+		cr_assert_eq(read_at(id, 0), 0);
+		cr_assert_eq(read_at(id, 1), id < 4 ? 0 : BLX_EBUSY);
+	}
+	cr_assert_eq(read_at(0, 1), 0);
+
+	pipe_net_pass(&net, 5000); /* their readers have died */
+	cr_assert_eq(read_at(4, 1), 0);
+	net.net.ops->listener_close(listener);
+}
