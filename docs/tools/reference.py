@@ -14,7 +14,7 @@ UNITS = {
     r"(\w+_)?ms": "In milliseconds.",
     r"\w+_ns": "In nanoseconds.",
     r"\w+_mib": "In MiB.",
-    r"(\w+_)?(len|bytes)|size": "In bytes.",
+    r"(\w+_)?(len|bytes)|(ret_)?size": "In bytes.",
     r"(\w+_)?count": "A number of items.",
     r"i|k|column": "An index, from 0.",
     r"(\w+_)?revision": "A revision of the store.",
