@@ -12,6 +12,7 @@
 
 #include "store/record/cluster/fence_agent.h"
 #include "store/record/deployment/vip.h"
+#include "store/record/service/port_variables.h"
 #include "store/record/table/names.h"
 #include "systemd/units/guard/note.h"
 #include "systemd/units/parts.h"
@@ -393,8 +394,11 @@ int blx__unit_inputs_allowed(struct blx__unit_bus *bus, const char *unit,
 	int rv = blx__unit_allow_read(bus, error);
 
 	while (rv == 0 && blx__delivery_next(&inputs, &input)) {
-		rv = blx__unit_input_allowed(
-			bus, unit, input.kind == BLX__INPUT_ENV, input.name, error);
+		if (input.kind != BLX__INPUT_ENV ||
+			!blx__variable_is_port(input.name, input.text)) {
+			rv = blx__unit_input_allowed(
+				bus, unit, input.kind == BLX__INPUT_ENV, input.name, error);
+		}
 	}
 	return rv;
 }

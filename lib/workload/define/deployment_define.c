@@ -4,6 +4,7 @@
 
 #include "client/kit/change.h"
 #include "core/base/mem.h"
+#include "store/record/service/port_variables.h"
 #include "store/record/table/defined.h"
 
 #include <string.h>
@@ -241,6 +242,9 @@ int blx__deployment_kind_check(struct blx__edit *edit, blx_error *error)
 
 	if (edit->record == BLX_RECORD_VM) {
 		return blx__vm_kind_check(edit, error);
+	}
+	if (blx__auto_ports_check(edit->name, &edit->from->service, error) != 0) {
+		return BLX_EINVAL;
 	}
 	first = address[0];
 	address[0] = '\0';

@@ -12,6 +12,7 @@
 #include "store/record/service/definition.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/service/health_check.h"
+#include "store/record/service/port_variables.h"
 #include "store/record/service/unit_strings.h"
 #include "store/record/table/defined.h"
 #include "store/record/table/names.h"
@@ -72,6 +73,9 @@ int blx__service_unit_check(const char *name, const struct blx__service *service
 			name, service->manager, blx__rule_service_manager.must_be);
 	}
 	if (!is_workload && blx__unit_strings_check(name, service, error) != 0) {
+		return BLX_EINVAL;
+	}
+	if (blx__auto_ports_check(name, service, error) != 0) {
 		return BLX_EINVAL;
 	}
 	return blx__inputs_check(name, service, error);

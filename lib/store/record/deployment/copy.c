@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "store/record/deployment/deployment.h"
 #include "store/record/service/driver_name.h"
+#include "store/record/service/ports.h"
 #include "store/record/vm/vm.h"
 #include "store/record/vm/vm_storage.h"
 
@@ -52,7 +53,7 @@ static const char *template_suffix(const char *unit)
 
 bool blx__template_is_one_per_node(const struct blx__service *template)
 {
-	return template->ports_count > 0 ||
+	return template->ports_count > blx__service_auto_ports(template) ||
 	       (template->unit[0] != '\0' && template_suffix(template->unit) == NULL);
 }
 

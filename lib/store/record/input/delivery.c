@@ -4,6 +4,10 @@
 #include "store/record/input/file_options.h"
 #include "store/record/input/kept.h"
 #include "store/record/service/definition.h"
+#include "store/record/service/port_variables.h"
+#include "store/record/service/ports.h"
+
+#include <stdio.h>
 
 #define AMOUNT_MAX (UINT64_C(1) << 40) /* as in a record */
 
@@ -67,13 +71,40 @@ static void encode_input(struct blx__buf *buf, const struct blx__input *input)
 	blx__put_bytes(buf, input->data, input->len);
 }
 
+static void check_ports(const struct blx__service *service, blx_error *problem)
+{
+	for (size_t i = 0; problem->code == 0 && i < service->ports_count; i++) {
+		if (blx__service_port(service, service->ports[i].name) == 0) {
+			(void)blx__error_set(problem, BLX_ENOSPC,
+				"this host has found no free number for the port %s",
+				service->ports[i].name);
+		}
+	}
+}
+
+static void encode_ports(struct blx__buf *buf, const struct blx__service *service)
+{
+	char variable[BLX__PORT_VARIABLE_SIZE];
+	char number[sizeof "65535"];
+	const struct blx__input input = {.kind = BLX__INPUT_ENV, .name = variable, .text = number};
+
+	for (size_t i = 0; i < service->ports_count; i++) {
+		blx__port_variable(service->ports[i].name, variable);
+		(void)snprintf(number, sizeof number, "%u",
+			(unsigned)blx__service_port(service, service->ports[i].name));
+		encode_input(buf, &input);
+	}
+}
+
 void blx__delivery_encode(
 	struct blx__buf *buf, const struct blx__service *service, const struct blx__tree *tree)
 {
 	struct blx__kept_id id = blx__kept_id_of(service);
 	blx_error problem = BLX_ERROR_INIT;
+	char value[BLX__ENV_SIZE];
 
 	(void)blx__delivery_check(service, tree, &problem);
+	check_ports(service, &problem);
 	encode_string(buf, problem.message);
 	blx__put_u8(buf, blx__service_is_restart_pending(service));
 	blx__put_u64(buf, (uint64_t)blx__service_limit(service, "cpu"));
@@ -87,6 +118,10 @@ void blx__delivery_encode(
 						       : NULL;
 			struct blx__input input = {.kind = kind, .name = name, .text = text};
 
+			if (kind == BLX__INPUT_ENV) {
+				(void)blx__ports_expand(service, text, value);
+				input.text = value;
+			}
 			if (item != NULL) {
 				input.data = blx__item_value(item);
 				input.len = item->value_len;
@@ -94,6 +129,9 @@ void blx__delivery_encode(
 			}
 			encode_input(buf, &input);
 		}
+	}
+	if (problem.code == 0 && blx__service_auto_ports(service) > 0) {
+		encode_ports(buf, service);
 	}
 }
 
@@ -141,7 +179,7 @@ int blx__delivery_decode(const void *data, size_t len, struct blx__delivery *ret
 	static const struct {
 		const struct blx__dict_rule *rule;
 		size_t max;
-	} kinds[] = {[BLX__INPUT_ENV] = {&blx__rule_env, BLX__ENV_MAX},
+	} kinds[] = {[BLX__INPUT_ENV] = {&blx__rule_env, BLX__ENV_MAX + BLX__PORTS_MAX},
 		[BLX__INPUT_SECRET] = {&blx__rule_secrets, BLX__SOURCES_MAX},
 		[BLX__INPUT_FILE] = {&blx__rule_files, BLX__SOURCES_MAX}};
 	struct blx__reader reader = blx__reader_of(data, len);

@@ -5,6 +5,7 @@
 #include "core/base/crc32c.h"
 #include "store/record/input/file_options.h"
 #include "store/record/service/driver_name.h"
+#include "store/record/service/ports.h"
 #include "store/record/input/secret.h"
 
 #include <stdio.h>
@@ -82,7 +83,7 @@ int64_t blx__service_limit(const struct blx__service *service, const char *resou
 bool blx__service_has_inputs(const struct blx__service *service)
 {
 	return service->env[0] != '\0' || blx__service_has_sources(service) ||
-	       service->enforce_count > 0;
+	       service->enforce_count > 0 || blx__service_auto_ports(service) > 0;
 }
 
 uint32_t blx__inputs_crc(uint32_t crc, const struct blx__service *service)
@@ -97,6 +98,10 @@ uint32_t blx__inputs_crc(uint32_t crc, const struct blx__service *service)
 	crc = blx__crc32c(crc, service->env, blx__dict_len(service->env) + 1);
 	crc = blx__crc32c(crc, service->secrets, blx__dict_len(service->secrets) + 1);
 	crc = blx__crc32c(crc, service->files, blx__dict_len(service->files) + 1);
+	if (blx__service_auto_ports(service) > 0) {
+		crc = blx__crc32c(
+			crc, service->ports, service->ports_count * sizeof service->ports[0]);
+	}
 	return blx__file_options_crc(blx__crc32c(crc, limits, sizeof limits), service);
 }
 

@@ -112,19 +112,25 @@ static bool is_http(const struct blx__check *check)
 	return check->http[0] != '\0' || check->https[0] != '\0';
 }
 
-uint16_t blx__check_port(const struct blx__service *service)
+static const char *check_port_name(const struct blx__service *service)
 {
 	const struct blx__check *check = &service->check;
 
 	if (!is_http(check)) {
-		return blx__service_port(service, check->tcp);
+		return check->tcp;
 	}
 	if (check->port[0] != '\0') {
-		return blx__service_port(service, check->port);
+		return check->port;
 	}
-	return service->ports_count == 1
-		       ? service->ports[0].number
-		       : blx__service_port(service, check->http[0] != '\0' ? "http" : "https");
+	if (service->ports_count == 1) {
+		return service->ports[0].name;
+	}
+	return check->http[0] != '\0' ? "http" : "https";
+}
+
+uint16_t blx__check_port(const struct blx__service *service)
+{
+	return blx__service_port(service, check_port_name(service));
 }
 
 int64_t blx__check_digest(const struct blx__service *service)
@@ -232,7 +238,8 @@ const char *blx__check_fault(const struct blx__service *service)
 	if (fault != NULL) {
 		return fault;
 	}
-	if ((is_http(check) || check->tcp[0] != '\0') && blx__check_port(service) == 0) {
+	if ((is_http(check) || check->tcp[0] != '\0') &&
+		!blx__service_declares_port(service, check_port_name(service))) {
 		return service->ports_count == 0
 			       ? "it needs a port, and the service declares no \"ports\""
 			       : "it must name one of the service's \"ports\"";

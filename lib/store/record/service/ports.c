@@ -22,6 +22,12 @@ static int by_name(const void *a, const void *b)
 	return strcmp(((const struct blx__port *)a)->name, ((const struct blx__port *)b)->name);
 }
 
+static bool is_auto(const json_t *number)
+{
+	return json_string_length(number) == strlen("auto") &&
+	       strcmp(json_string_value(number), "auto") == 0;
+}
+
 const char *blx__ports_read(
 	const json_t *json, struct blx__port ret_ports[BLX__PORTS_MAX], size_t *ret_count)
 {
@@ -40,8 +46,9 @@ const char *blx__ports_read(
 			       "a "
 			       "letter";
 		}
-		if (json_integer_value(number) < 1 || json_integer_value(number) > UINT16_MAX) {
-			return "numbers from 1 to 65535";
+		if (!is_auto(number) && (json_integer_value(number) < 1 ||
+						json_integer_value(number) > UINT16_MAX)) {
+			return "numbers from 1 to 65535, or \"auto\"";
 		}
 		memcpy(ret_ports[count].name, name, strlen(name));
 		ret_ports[count++].number = (uint16_t)json_integer_value(number);
@@ -56,8 +63,10 @@ json_t *blx__ports_write(const struct blx__port *ports, size_t count)
 	json_t *object = json_object();
 
 	for (size_t i = 0; i < count; i++) {
-		if (json_object_set_new(object, ports[i].name, json_integer(ports[i].number)) !=
-			0) {
+		json_t *number =
+			ports[i].number != 0 ? json_integer(ports[i].number) : json_string("auto");
+
+		if (json_object_set_new(object, ports[i].name, number) != 0) {
 			json_decref(object);
 			return NULL;
 		}
@@ -88,12 +97,13 @@ size_t blx__service_auto_ports(const struct blx__service *service)
 
 uint16_t blx__service_port(const struct blx__service *service, const char *name)
 {
-	for (size_t i = 0; i < service->ports_count; i++) {
-		if (strcmp(service->ports[i].name, name) == 0) {
-			return service->ports[i].number;
-		}
+	const struct blx__port *port = blx__ports_find(service->ports, service->ports_count, name);
+
+	if (port != NULL && port->number == 0) {
+		port = blx__ports_find(
+			service->assigned_ports, service->assigned_ports_count, name);
 	}
-	return 0;
+	return port != NULL ? port->number : 0;
 }
 
 _Static_assert(BLX__PORTS_MAX <= 8, "a set of ports fits a byte");
@@ -124,22 +134,39 @@ void blx__service_set_unreachable(struct blx__service *service, uint8_t set)
 	}
 }
 
+uint32_t blx__assigned_ports_digest(const struct blx__service *service)
+{
+	uint32_t crc = 0;
+
+	for (size_t i = 0; i < service->assigned_ports_count; i++) {
+		const struct blx__port *port = &service->assigned_ports[i];
+		const uint8_t number[] = {(uint8_t)port->number, (uint8_t)(port->number >> 8)};
+
+		crc = blx__crc32c(
+			blx__crc32c(crc, port->name, sizeof port->name), number, sizeof number);
+	}
+	return service->assigned_ports_count > 0 ? crc | 1 : 0;
+}
+
 uint32_t blx__ports_digest(const struct blx__service *service)
 {
 	size_t size = service->ports_count * sizeof service->ports[0];
 
-	return size > 0 ? blx__crc32c(0, service->ports, size) | 1 : 0;
+	return size > 0 ? blx__crc32c(blx__assigned_ports_digest(service), service->ports, size) | 1
+			: 0;
 }
 
 static struct blx__host_ports host_ports_of(
 	const struct blx__port *ports, size_t count, bool is_floating)
 {
-	struct blx__host_ports set = {.count = (uint8_t)count, .is_floating = is_floating};
+	struct blx__host_ports set = {.is_floating = is_floating};
 
 	PRE(count <= BLX__PORTS_MAX);
 
 	for (size_t i = 0; i < count; i++) {
-		set.numbers[i] = ports[i].number;
+		if (ports[i].number != 0) {
+			set.numbers[set.count++] = ports[i].number;
+		}
 	}
 	return set;
 }

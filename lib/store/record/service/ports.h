@@ -41,8 +41,9 @@ uint16_t blx__service_port(const struct blx__service *service, const char *name)
 uint8_t blx__service_unreachable(const struct blx__service *service);
 void blx__service_set_unreachable(struct blx__service *service, uint8_t set);
 
-/* Returns a number that changes with the ports and their names; 0: the service has none. */
+/* Return a number that changes with the ports and their names; 0: the service has none. */
 uint32_t blx__ports_digest(const struct blx__service *service);
+uint32_t blx__assigned_ports_digest(const struct blx__service *service);
 
 /* Returns the fixed ports that the service takes on its node. A guest with an address takes none.
  */

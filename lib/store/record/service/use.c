@@ -54,11 +54,16 @@ void blx__use_add_ports(struct blx__service_use *use, const struct blx__service 
 {
 	struct blx__host_ports ports = blx__host_ports_of(service);
 
-	if (use->node[0] != '\0' && ports.count > 0) {
-		use->ports_count = service->ports_count;
-		memcpy(use->ports, service->ports, sizeof use->ports);
-		use->floating = ports.is_floating;
+	if (use->node[0] == '\0' || ports.count == 0) {
+		return;
 	}
+	use->ports_count = 0;
+	for (size_t i = 0; i < service->ports_count; i++) {
+		if (service->ports[i].number != 0) {
+			use->ports[use->ports_count++] = service->ports[i];
+		}
+	}
+	use->floating = ports.is_floating;
 }
 
 uint32_t blx__use_ports_digest(const struct blx__service_use *use)

@@ -8,6 +8,7 @@
 #include "store/record/cluster/settings.h"
 #include "store/record/deployment/deployment.h"
 #include "store/record/service/driver_name.h"
+#include "store/record/service/ports.h"
 #include "store/record/table/fields.h"
 #include "store/record/input/inputs.h"
 #include "store/record/job/job.h"
@@ -18,6 +19,18 @@
 
 #include <string.h>
 
+static bool has_auto_port(const json_t *json)
+{
+	struct blx__port ports[BLX__PORTS_MAX] = {0};
+	size_t count = 0;
+
+	(void)blx__ports_read(json, ports, &count);
+	while (count > 0 && ports[count - 1].number != 0) {
+		count--;
+	}
+	return count > 0;
+}
+
 /* Returns the field's value if it is one that the version lacks, else NULL. */
 static const char *later_name(const struct blx__field *field, const json_t *root, uint32_t version)
 {
@@ -26,6 +39,9 @@ static const char *later_name(const struct blx__field *field, const json_t *root
 
 	if (field->rule == &blx__rule_service_manager && version < BLX__FORMAT_WORKLOADS) {
 		return text != NULL && blx__manager_driver(text) != NULL ? text : NULL;
+	}
+	if (field->type == BLX__FIELD_PORTS && version < BLX__FORMAT_AUTO_PORTS) {
+		return has_auto_port(json_object_get(root, field->name)) ? "auto" : NULL;
 	}
 	if (field->type == BLX__FIELD_BOOL && field->first_added == 1 && field->since > version) {
 		return json_is_true(json_object_get(root, field->name)) ? "true" : NULL;

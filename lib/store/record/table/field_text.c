@@ -236,8 +236,12 @@ static int parse_headers(const char *text, json_t **ret_value, blx_error *error)
 static int parse_member(const struct blx__field *field, const char *key, const char *text,
 	json_t **ret_value, char *ret_warning, blx_error *error)
 {
-	static const struct blx__field port = {
-		.name = "port", .type = BLX__FIELD_INTEGER, .min = 1, .max = UINT16_MAX};
+	static const char *const words[] = {"auto", NULL};
+	static const struct blx__field port = {.name = "port",
+		.type = BLX__FIELD_INTEGER,
+		.min = 1,
+		.max = UINT16_MAX,
+		.names = words};
 	const struct blx__field *member =
 		field->of != NULL ? blx__field_find(field->of, key) : &port;
 	struct blx__span span = blx__span_of(text);

@@ -192,7 +192,8 @@ static const struct blx__record outcome_record = PART("an outcome", OUTCOME, out
 #define LISTENS(of)                                                                                \
 	PORTS(of, ports), ADDED(BLX__FORMAT_CHECKS), HARMLESS,                                     \
 		.is_parsed = true, .pairs = "http=8080,admin=9000", .example = "{http: 8080}",     \
-		DEFINED("The ports that it listens on, by name; or a string such as http=8080.")
+		DEFINED("The ports that it listens on, by name; or a string such as http=8080. "   \
+			"The host of a service assigns a port that is \"auto\".")
 #define HEALTH_CHECK(of)                                                                           \
 	OBJECT(of, check, &check_record), ADDED(BLX__FORMAT_CHECKS),                               \
 		.is_parsed = true, .pairs = "http=/healthz,every=2s",                              \
@@ -310,6 +311,7 @@ static const struct blx__field service_fields[] = {
 		.first_added = BLX_READINESS_NOT_READY + 1},
 	{BOOL(SERVICE, loopback_only), ADDED_ORDER(BLX__FORMAT_PROBES), HARMLESS},
 	{TEXTS(SERVICE, unreachable_ports), ADDED(BLX__FORMAT_PROBES), HARMLESS},
+	{PORTS(SERVICE, assigned_ports), ADDED(BLX__FORMAT_AUTO_PORTS), HARMLESS},
 	{COUNTER(SERVICE, restarted), HARMLESS},
 	{COUNTER(SERVICE, restart_digest), ADDED(BLX__FORMAT_OUTCOMES), HARMLESS},
 	{COUNTER(SERVICE, restart_pid), ADDED(BLX__FORMAT_OUTCOMES), HARMLESS},

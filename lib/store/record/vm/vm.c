@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "store/record/table/fields.h"
 #include "store/record/service/health_check.h"
+#include "store/record/service/ports.h"
 #include "store/record/vm/pool.h"
 #include "store/record/table/same.h"
 
@@ -76,6 +77,12 @@ int blx__vm_check_probe(const char *name, const struct blx__vm *vm, blx_error *e
 	}
 	service->vm = 1;
 	blx__vm_derive_readiness(vm, service);
+	if (blx__service_auto_ports(service) > 0) {
+		return blx__error_set(error, BLX_EINVAL,
+			"VM %.64s: ports: \"auto\" is not possible, because a guest gets no "
+			"variables; give a number",
+			name);
+	}
 	fault = blx__check_fault(service);
 	return fault == NULL
 		       ? 0

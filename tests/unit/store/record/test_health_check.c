@@ -211,10 +211,10 @@ Test(health_check, it_is_typed_as_pairs)
 			"{'headers':{'Host':'a','Accept':'b, c'}}"},
 		{"check", "headers=Host", NULL}, {"check", "headers=[A: b, A: c]", NULL},
 		{"check", "headers=A b: c", NULL}, {"check.restart_after", "1m", "60000"},
-		{"ports", "80", NULL}, {"ports", "a=1,a=2", NULL}, {"ports", "A=1", NULL},
-		{"ports", "a=70000", NULL}, {"check", "tcp", NULL}, {"check", "http=", NULL},
-		{"check", "colour=red", NULL}, {"check", "command=/bin/a b", NULL},
-		{"check", "http=/,,fall=1", NULL}};
+		{"ports", "a=auto", "{'a':'auto'}"}, {"ports", "a=0", NULL}, {"ports", "80", NULL},
+		{"ports", "a=1,a=2", NULL}, {"ports", "A=1", NULL}, {"ports", "a=70000", NULL},
+		{"check", "tcp", NULL}, {"check", "http=", NULL}, {"check", "colour=red", NULL},
+		{"check", "command=/bin/a b", NULL}, {"check", "http=/,,fall=1", NULL}};
 
 	for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
 		char *json = NULL;
