@@ -11,6 +11,7 @@ if dep_curl.found()
 endif
 lib_check = static_library('blx-check',
   files(
+    'bound.c',
     'dead_links.c', 'endpoint.c', 'listeners.c', 'owner.c', 'probe.c', 'probe_ports.c', 'prober.c',
     'published.c', 'redirect.c', 'servers.c', dep_curl.found() ? 'http_curl.c' : 'http_none.c'),
   dependencies: [dep_jansson, dep_threads] + curl_loader,

@@ -48,6 +48,17 @@ static bool has_companions(const struct blx__service *service)
 	return has;
 }
 
+/* A shared service can return to a host that still runs it with other assigned ports. That process
+ * is as stale as the copy of another template. A copy never leaves its host. */
+static uint64_t digest_to_note(const struct blx__service *service)
+{
+	if (!service->shared) {
+		return 0;
+	}
+	return blx__service_is_copy(service) ? (uint64_t)service->copy_digest
+					     : blx__assigned_ports_digest(service);
+}
+
 void blx__agent_wish_of(const struct blx__service *service, struct blx__host_id host,
 	struct blx__agent_wish *ret_wish)
 {
@@ -83,9 +94,7 @@ void blx__agent_wish_of(const struct blx__service *service, struct blx__host_id 
 		.vm = service->vm != 0,
 		.job_state = service->job_state,
 		.is_copy = blx__service_is_copy(service),
-		.copy_digest = blx__service_is_copy(service) && service->shared
-				       ? (uint64_t)service->copy_digest
-				       : 0,
+		.copy_digest = digest_to_note(service),
 		.is_workload = blx__manager_driver(service->manager) != NULL,
 		.receiver_epoch = service->receiver_epoch,
 		.stop_ms = stop_ms_of(service),

@@ -29,6 +29,7 @@ void blx__agent_init(struct blx__agent *agent, const struct blx__agent_ops *ops,
 	blx__list_init(&agent->entries);
 	blx__list_init(&agent->tidy.units);
 	blx__agent_index_init(&agent->index);
+	agent->assign.count = BLX__ASSIGN_COUNT;
 	agent->begun_ns = ops->mono_ns(data);
 }
 
@@ -219,6 +220,7 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	blx__agent_data_take(entry, service, item->create_revision);
 	blx__agent_inputs_take(entry, service);
 	blx__agent_ports_take(entry, service);
+	blx__agent_assign_take(entry, service);
 	blx__agent_outcome_take(entry, service);
 	if ((agent->shards.is_sharded || agent->has_losers) &&
 		(entry->wish.has_ended != before.has_ended || entry->wish.epoch != before.epoch ||

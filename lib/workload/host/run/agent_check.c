@@ -7,6 +7,8 @@
 #include "core/base/mem.h"
 #include "workload/host/check/prober.h"
 #include "store/record/service/health_check.h"
+#include "store/record/service/port_variables.h"
+#include "store/record/service/ports.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/table/words.h"
 
@@ -42,6 +44,7 @@ struct blx__agent_check {
 	struct blx__check rules; /* with their defaults */
 	const char *fault;       /* of the rules; NULL: none */
 	uint16_t port;
+	bool is_port_assigned;                 /* so a restart gets away from another server */
 	char guest_address[BLX__IP_TEXT_SIZE]; /* empty: the host has the port */
 	/* The run of the unit that is probed. Without one, only run.state is valid. */
 	bool has_run;
@@ -287,7 +290,8 @@ static void check_take_result(struct blx__agent *agent, struct blx__agent_check 
 		check_note_reach(check,
 			(struct blx__reach){result->loopback_only, result->unreachable_ports});
 	} else if (result->outcome == BLX__PROBE_FAILED) {
-		check->is_blocked = result->is_taken || result->is_cut_off;
+		check->is_blocked =
+			(result->is_taken && !check->is_port_assigned) || result->is_cut_off;
 		check->is_alive = result->is_alive;
 	}
 	if (check->digest == 0) {
@@ -341,6 +345,16 @@ void blx__agent_check_end(struct blx__agent_entry *entry)
 	}
 }
 
+static bool is_assigned(const struct blx__service *service, uint16_t number)
+{
+	size_t i = 0;
+
+	while (i < service->ports_count && service->ports[i].number != number) {
+		i++;
+	}
+	return number != 0 && i == service->ports_count;
+}
+
 static void check_take_rules(struct blx__agent_check *check, const struct blx__service *service)
 {
 	check->rules = blx__check_has_probe(&service->check)
@@ -351,7 +365,12 @@ static void check_take_rules(struct blx__agent_check *check, const struct blx__s
 	check->port = blx__check_port(service);
 	check->ports_count = service->ports_count;
 	for (size_t i = 0; i < service->ports_count; i++) {
-		check->ports[i] = service->ports[i].number;
+		check->ports[i] = blx__service_port(service, service->ports[i].name);
+	}
+	blx__ports_expand_command(service, check->rules.command, check->rules.command_count);
+	check->is_port_assigned = is_assigned(service, check->port);
+	if (check->fault == NULL && check->port == 0 && check->rules.command_count == 0) {
+		check->fault = "its port gets a number only with a restart";
 	}
 	if (service->vm) {
 		memcpy(check->guest_address, service->guest_address, sizeof check->guest_address);

@@ -191,7 +191,7 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	*call = (struct blx__agent_call){.service = service,
 		.epoch = service->epoch,
 		.was_up = blx__unit_is_up(&entry->status)};
-	call->argv = blx__words_argv(service->command, service->command_count);
+	call->argv = blx__agent_argv(entry, service, tree);
 	call->setup = (struct blx__unit_setup){.service = entry->service,
 		.node = entry->agent->node,
 		.epoch = (uint64_t)service->epoch,
@@ -328,6 +328,7 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	if (is_command_unreported(entry, tree)) {
 		service->started_with = entry->started_with;
 	}
+	blx__agent_assign_report(entry, service);
 	blx__agent_inputs_report(entry, tree, service);
 	blx__agent_data_report(entry, service);
 	blx__agent_fence_report(entry, service);
@@ -514,6 +515,7 @@ static bool is_report_due(const struct blx__agent_entry *entry, const struct blx
 	       step->waiver != entry->wish.waiver ||
 	       (entry->agent->lease_until_ns != 0 &&
 		       (is_command_unreported(entry, tree) ||
+			       blx__agent_assign_is_unreported(entry) ||
 			       blx__agent_data_is_unreported(entry) ||
 			       blx__agent_fence_is_unreported(entry) ||
 			       blx__agent_outcome_is_due(entry, tree) ||
@@ -550,6 +552,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 		entry->inputs.is_known = true;
 	}
 	keep_order(entry, tree, &step);
+	blx__agent_assign_step(entry, tree, &step);
 	if (step.verb == BLX_UNIT_START || step.verb == BLX_UNIT_RESTART) {
 		start(entry, tree, &step);
 	} else if (step.verb != 0) {

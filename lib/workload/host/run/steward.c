@@ -2,6 +2,7 @@
 #include "workload/host/run/steward.h"
 
 #include "core/base/assert.h"
+#include "workload/host/check/bound.h"
 #include "core/base/format.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
@@ -669,6 +670,7 @@ void blx__steward_units(struct blx__steward *steward, struct blx__units *units)
 		blx__group_info(steward->group)->identity->cluster_id, steward->agent.cluster);
 	if (blx__group_env(steward->group)->ops->run_two != NULL) {
 		steward->agent.own_address = blx__group_info(steward->group)->identity->address;
+		steward->agent.assign.is_bound = blx__port_is_bound;
 	}
 	blx__shutdown_init(&steward->shutdown, &steward->agent);
 }

@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Assigns numbers to the ports that are "auto". The host does that, and not a leader: it has the
+ * records of all Raft groups, and only it can see the sockets of other programs.
+ *
+ * An entry keeps its numbers until its unit is down and is not to run. A unit starts only with
+ * numbers that no other entry keeps, and that its record has. So the record publishes what the
+ * program has got, and a restarted member finds the numbers of the units that run.
+ */
+#include "workload/host/run/agent_impl.h"
+
+#include "core/base/crc32c.h"
+#include "core/base/mem.h"
+#include "store/record/service/definition.h"
+#include "store/record/service/ports.h"
+
+#include <string.h>
+
+/* The most numbers that one start tests by a socket, so that a turn of the loop stays short. */
+#define TESTS_MAX 128
+
+static const struct blx__agent_entry *entry_of(const struct blx__list *link)
+{
+	return blx__container_of(link, struct blx__agent_entry, link);
+}
+
+static bool is_in_range(const struct blx__agent *agent, uint16_t number)
+{
+	return number >= BLX__ASSIGN_FIRST && number < BLX__ASSIGN_FIRST + agent->assign.count;
+}
+
+/* ---- the record ----------------------------------------------------------------- */
+
+static void compare_with_record(
+	struct blx__agent_assigned *assigned, const struct blx__service *service)
+{
+	assigned->is_recorded = assigned->count == service->assigned_ports_count &&
+				memcmp(assigned->ports, service->assigned_ports,
+					assigned->count * sizeof assigned->ports[0]) == 0;
+}
+
+void blx__agent_assign_take(struct blx__agent_entry *entry, const struct blx__service *service)
+{
+	struct blx__agent_assigned *assigned = &entry->assigned;
+
+	assigned->has_auto =
+		blx__service_auto_ports(service) > 0 && !entry->wish.vm && !entry->wish.is_workload;
+	for (size_t i = 0; i < BLX__PORTS_MAX; i++) {
+		assigned->fixed[i] = i < service->ports_count ? service->ports[i].number : 0;
+	}
+	if (!assigned->is_exclusive) {
+		assigned->count =
+			blx__agent_is_own(&entry->wish) ? service->assigned_ports_count : 0;
+		memcpy(assigned->ports, service->assigned_ports, sizeof assigned->ports);
+	}
+	compare_with_record(assigned, service);
+}
+
+/* This also corrects a write of other numbers that has been committed after the start. */
+bool blx__agent_assign_is_unreported(const struct blx__agent_entry *entry)
+{
+	return entry->assigned.is_exclusive && !entry->assigned.is_recorded &&
+	       blx__agent_wish_is_to_run(&entry->wish);
+}
+
+void blx__agent_assign_report(const struct blx__agent_entry *entry, struct blx__service *service)
+{
+	if (blx__agent_assign_is_unreported(entry)) {
+		service->assigned_ports_count = entry->assigned.count;
+		memcpy(service->assigned_ports, entry->assigned.ports,
+			sizeof service->assigned_ports);
+	}
+}
+
+/* ---- the numbers of other entries ----------------------------------------------- */
+
+/* Such a unit is about to be stopped, unless the host's list forbids that. */
+static bool may_run_with_unknown_ports(const struct blx__agent_entry *entry)
+{
+	const struct blx__agent_wish *wish = &entry->wish;
+	bool has_returned = !wish->is_copy && entry->watch.copy_digest != 0 &&
+			    entry->watch.copy_digest != wish->copy_digest;
+
+	if (entry->assigned.is_exclusive || blx__agent_is_down(entry) || entry->refused.code != 0) {
+		return false;
+	}
+	return entry->stray || entry->inherited ||
+	       (entry->assigned.has_auto && (wish->left || has_returned));
+}
+
+/* False while a restarted member may lack the record of a unit that runs. */
+static bool knows_all_numbers(const struct blx__agent *agent)
+{
+	if (!agent->found || agent->shards.has_doubts) {
+		return false;
+	}
+	for (size_t i = 0; i < agent->index.awake_count; i++) {
+		if (may_run_with_unknown_ports(agent->index.awake[i])) {
+			return false;
+		}
+	}
+	return true;
+}
+
+static bool has_number(const struct blx__agent_assigned *assigned, uint16_t number)
+{
+	for (size_t i = 0; i < assigned->count; i++) {
+		if (assigned->ports[i].number == number) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool declares_number(const struct blx__agent_assigned *assigned, uint16_t number)
+{
+	for (size_t i = 0; i < BLX__PORTS_MAX; i++) {
+		if (assigned->fixed[i] == number) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* A service that arrives with a number in its record yields to one that has it here. */
+static bool is_spoken_for(const struct blx__agent_entry *entry, uint16_t number)
+{
+	const struct blx__list *entries = &entry->agent->entries;
+	bool is_own = entry->assigned.is_exclusive && has_number(&entry->assigned, number);
+
+	for (const struct blx__list *at = entries->next; at != entries; at = at->next) {
+		const struct blx__agent_entry *other = entry_of(at);
+
+		if (declares_number(&other->assigned, number) ||
+			(other != entry && has_number(&other->assigned, number) &&
+				(other->assigned.is_exclusive || !is_own))) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* ---- choosing ------------------------------------------------------------------- */
+
+static bool is_bound(const struct blx__agent *agent, uint16_t number)
+{
+	return agent->assign.is_bound != NULL && agent->assign.is_bound(number);
+}
+
+/* The search begins at a hash, so a number that has just become free is rarely given out again
+ * while clients remember it. After a failure it tests other numbers. Returns 0 if it finds none. */
+static uint16_t find_free(const struct blx__agent_entry *entry,
+	const struct blx__agent_assigned *chosen, const char *port)
+{
+	const struct blx__agent *agent = entry->agent;
+	uint32_t hash = blx__crc32c(
+		blx__crc32c(0, entry->service, strlen(entry->service) + 1), port, strlen(port));
+	uint64_t first = hash + (uint64_t)entry->wish.failures * TESTS_MAX;
+	unsigned tests = 0;
+
+	for (unsigned i = 0; i < agent->assign.count && tests < TESTS_MAX; i++) {
+		uint16_t number = (uint16_t)(BLX__ASSIGN_FIRST + (first + i) % agent->assign.count);
+
+		if (has_number(chosen, number) || has_number(&entry->assigned, number) ||
+			is_spoken_for(entry, number)) {
+			continue;
+		}
+		if (!is_bound(agent, number)) {
+			return number;
+		}
+		tests++;
+	}
+	return 0;
+}
+
+/* Returns the number that the port has had, if the next process can have it too; else 0. */
+static uint16_t find_former(const struct blx__agent_entry *entry,
+	const struct blx__agent_assigned *chosen, const char *port)
+{
+	const struct blx__port *former =
+		blx__ports_find(entry->assigned.ports, entry->assigned.count, port);
+
+	if (former == NULL || !is_in_range(entry->agent, former->number) ||
+		has_number(chosen, former->number) || is_spoken_for(entry, former->number)) {
+		return 0;
+	}
+	/* A restart frees the sockets of the process that runs. */
+	return blx__unit_is_up(&entry->status) || !is_bound(entry->agent, former->number)
+		       ? former->number
+		       : 0;
+}
+
+/* Sets the numbers for the next process. A port without a number fails the start, with that cause
+ * (input/delivery.h). False: it is too early to know which numbers are free. */
+static bool choose(struct blx__agent_entry *entry, const struct blx__service *service)
+{
+	struct blx__agent_assigned chosen = entry->assigned;
+
+	chosen.count = 0;
+	memset(chosen.ports, 0, sizeof chosen.ports);
+	for (size_t i = 0; entry->assigned.has_auto && i < service->ports_count; i++) {
+		struct blx__port port = service->ports[i];
+
+		if (port.number != 0) {
+			continue;
+		}
+		port.number = find_former(entry, &chosen, port.name);
+		if ((port.number == 0 || !entry->assigned.is_exclusive) &&
+			!knows_all_numbers(entry->agent)) {
+			return false;
+		}
+		port.number = port.number != 0 ? port.number : find_free(entry, &chosen, port.name);
+		if (port.number != 0) {
+			chosen.ports[chosen.count++] = port;
+		}
+	}
+	chosen.is_exclusive = true;
+	compare_with_record(&chosen, service);
+	entry->assigned = chosen;
+	return true;
+}
+
+/* ---- steps ---------------------------------------------------------------------- */
+
+static void follow_unit(struct blx__agent_entry *entry)
+{
+	struct blx__agent_assigned *assigned = &entry->assigned;
+
+	if (!blx__agent_wish_is_to_run(&entry->wish)) {
+		if (blx__agent_is_down(entry) && !entry->start.busy) {
+			assigned->count = 0;
+			assigned->is_exclusive = false;
+		}
+	} else if (assigned->count > 0 && entry->state.set_up == entry->wish.epoch) {
+		assigned->is_exclusive = true; /* this process has bound a unit that it has found */
+	}
+}
+
+/* The start of a unit that is up only binds it. But a unit that the cluster has not started lacks
+ * its variables, and is then restarted (units/unit_deliver.c). */
+static bool makes_process(
+	const struct blx__agent_entry *entry, const struct blx__service *service, int verb)
+{
+	return verb == BLX_UNIT_RESTART || !blx__unit_is_up(&entry->status) ||
+	       (service->assigned_ports_count == 0 && !blx__service_is_restart_pending(service));
+}
+
+void blx__agent_assign_step(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_step *step)
+{
+	struct blx__service *service;
+
+	follow_unit(entry);
+	if ((step->verb != BLX_UNIT_START && step->verb != BLX_UNIT_RESTART) ||
+		(!entry->assigned.has_auto && entry->assigned.count == 0 &&
+			!entry->assigned.is_exclusive)) {
+		return;
+	}
+	/* A failed check may mean that another program has the port, which only shows while the
+	 * unit is down. The start follows by itself. */
+	if (entry->assigned.has_auto && step->verb == BLX_UNIT_RESTART &&
+		blx__unit_is_up(&entry->status) && entry->wish.restart <= entry->wish.restarted) {
+		step->verb = BLX_UNIT_STOP;
+		return;
+	}
+	service = blx__agent_read(entry, tree);
+	if (service == NULL || (makes_process(entry, service, step->verb) &&
+				       !(choose(entry, service) && entry->assigned.is_recorded))) {
+		step->verb = 0;
+	}
+	if (service != NULL) {
+		blx__free(service->extra);
+		blx__free(service);
+	}
+}
