@@ -4,6 +4,8 @@
 #include "core/base/texts.h"
 #include "placement/place.h"
 #include "store/record/deployment/copy.h"
+#include "store/record/deployment/vip.h"
+#include "store/record/service/driver_name.h"
 
 #include <stdio.h>
 
@@ -129,6 +131,31 @@ static bool explain_port(struct blx__copies *copies, int role)
 	return is_found;
 }
 
+/* Names the port that limits the deployment to a copy a node. False: no port does. */
+static bool explain_own_port(struct blx__copies *copies, int role)
+{
+	const struct blx__service *template = &copies->templates[role];
+	bool may_assign = !template->vm && blx__manager_driver(template->manager) == NULL &&
+			  blx__deployment_address(&copies->record)[0] == '\0';
+	const struct blx__port *port = template->ports;
+	char remedy[128] = "add a node";
+
+	while (port < template->ports + template->ports_count && port->number == 0) {
+		port++;
+	}
+	if (port == template->ports + template->ports_count || copies->record.is_on_each_node) {
+		return false;
+	}
+	if (may_assign && (template->unit[0] == '\0' || strstr(template->unit, "@.") != NULL)) {
+		(void)snprintf(remedy, sizeof remedy,
+			"make the port \"auto\" (--ports %s=auto), or add a node", port->name);
+	}
+	(void)snprintf(copies->why.text, sizeof copies->why.text,
+		"each node that fits has a copy already, and two cannot share the port %s=%u; %s",
+		port->name, (unsigned)port->number, remedy);
+	return true;
+}
+
 void blx__copies_wait_for_capacity(struct blx__copies *copies, int role)
 {
 	/* The deployment's own copies have its ports too, which is no cause to report. */
@@ -148,7 +175,6 @@ void blx__copies_wait_for_capacity(struct blx__copies *copies, int role)
 	while (i < copies->model->nodes_count && copies->nodes[i].lacks_unit[role] == 0) {
 		i++;
 	}
-	(void)snprintf(copies->why.text, sizeof copies->why.text, "%s", text);
 	if (i < copies->model->nodes_count) {
 		char lack[BLX__DETAIL_MAX / 2];
 
@@ -156,5 +182,7 @@ void blx__copies_wait_for_capacity(struct blx__copies *copies, int role)
 		blx__unit_row_explain(copies->nodes[i].cause, lack, sizeof lack);
 		(void)snprintf(copies->why.text, sizeof copies->why.text, "%s: %.63s %.120s", text,
 			blx__word_text(&copies->model->words, copies->model->nodes[i].name), lack);
+	} else if (!explain_own_port(copies, role)) {
+		(void)snprintf(copies->why.text, sizeof copies->why.text, "%s", text);
 	}
 }
