@@ -214,6 +214,20 @@ static const char *maintenance_of(const json_t *service)
 	return status_flag(service, "node_maintenance") ? "of its node" : "";
 }
 
+static const char *assigned_ports_of(const struct ctx *ctx, const json_t *service)
+{
+	const char *list = "";
+	const char *name;
+	json_t *number;
+
+	json_object_foreach(json_object_get(service, "assigned_ports"), name, number)
+	{
+		list = ctx_format(ctx, "%s%s%s=%lld", list, list[0] != '\0' ? ", " : "", name,
+			(long long)json_integer_value(number));
+	}
+	return list;
+}
+
 static const char *warning_of(const struct ctx *ctx, const json_t *service)
 {
 	if (status_count(service, "unreachable_ports") > 0) {
@@ -257,6 +271,7 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 		out_table_add_field(&table, "unit", status_text(root, "unit"));
 	}
 	out_table_add_fields(&table, root, ownership);
+	out_table_add_field(&table, "assigned ports", assigned_ports_of(ctx, root));
 	out_table_add_field(&table, "data", data_summary(ctx, root));
 	out_table_add_field(&table, "parts", ctx_fill(ctx, root, "{parts:list}"));
 	out_table_add_field(&table, "without quorum", without_quorum_of(root));

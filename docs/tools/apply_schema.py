@@ -138,7 +138,7 @@ def value_of(row: Json) -> Json:
         return {"type": ["object", "string"], "maxProperties": row["max"],
                 "propertyNames": {"maxLength": 15, "pattern": "^(?=.*[a-z])[a-z0-9]+(-[a-z0-9]+)*$"},
                 "additionalProperties": {"type": ["integer", "string"], "minimum": 1, "maximum": 65535,
-                                         "pattern": QUANTITIES[0][0]}}
+                                         "pattern": f"{QUANTITIES[0][0]}|^auto$"}}
     items = {"maxItems": row["max"], "items": {"type": SCALAR, "maxLength": row["bytes"]}}
     if kind == "command":
         return {"type": ["array", "string"], "pattern": r"^\S+$", **items}

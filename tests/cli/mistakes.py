@@ -41,6 +41,7 @@ EMPTY = (
 WORDS = (
     (ITEMS + "$CREDENTIALS_DIRECTORY/pw", 5, "nothing replaces $CREDENTIALS_DIRECTORY by"),
     (ITEMS + '"--port=${PORT}"', 5, "nothing replaces ${PORT} by"), (ITEMS + "~/web.conf", 5, 'the "~"'),
+    (WEB + "env: {PORT: '${BLIXARD_PORT_HTTP}'}", 3, "because no port is auto"),
     (WEB + "env: {PATH: \"$PATH:/opt\"}", 3, "nothing replaces $PATH by"),
     (WEB + 'command: [/bin/web, ">", /tmp/log]', 3, '">" is an argument'),
     (WEB + 'command: [/bin/web, "&"]', 3, '"&" is an argument'),

@@ -71,7 +71,7 @@ def interface_json(interface: Interface) -> dict[str, Any]:
 def definition(*, cpu: Cpu | None = None, memory: Memory | None = None,
                constraints: Constraints | None = None, stop_timeout: Duration | None = None,
                check: Check | Mapping[str, object] | None = None,
-               ports: Mapping[str, int] | None = None, after: Sequence[str] | None = None,
+               ports: Mapping[str, int | str] | None = None, after: Sequence[str] | None = None,
                **others: object) -> Json:
     """Leaves out the fields that are None."""
     fields: Json = {
@@ -142,13 +142,18 @@ def _is_ready(fields: Json) -> bool:
     return bool(is_ready.value)
 
 
+def _ports_of(fields: Json) -> dict[str, int]:
+    return {name: number if isinstance(number, int) else fields["assigned_ports"].get(name, 0)
+            for name, number in fields["ports"].items()}
+
+
 def service_of(name: str, revision: int, fields: Json) -> Service:
     kind, _, driver = fields["manager"].partition(":")
     return Service(name, revision, fields, **_placed(fields, "node"), unit=fields["unit"],
                    command=tuple(fields["command"]), driver=driver if kind == "driver" else None,
                    shared=fields["shared"], migration=fields["migration"] or None,
                    ready=_is_ready(fields), address=fields["address"] or None,
-                   ports=fields["ports"], after=tuple(fields["after"]),
+                   ports=_ports_of(fields), after=tuple(fields["after"]),
                    colocation=fields["colocation"] or None)
 
 

@@ -97,7 +97,7 @@ class Deployments(Group[Mode]):
                rollout: Rollout | None = None, unit: str | None = None, manager: str | None = None,
                cpu: Cpu = 0, memory: Memory = 0, constraints: Constraints = (),
                stop_timeout: Duration | None = None, failures_max: int = 0,
-               ports: Mapping[str, int] | None = None, check: Check | None = None,
+               ports: Mapping[str, int | str] | None = None, check: Check | None = None,
                after: Sequence[str] | None = None,
                fields: Mapping[str, object] | None = None,
                timeout: Duration | None = None) -> Request[int]:
@@ -114,7 +114,7 @@ class Deployments(Group[Mode]):
                   disks: Sequence[Disk] = (), config_hash: str | None = None,
                   cid_pool: str | None = None, constraints: Constraints = (),
                   stop_timeout: Duration | None = None, failures_max: int = 0,
-                  ports: Mapping[str, int] | None = None, check: Check | None = None,
+                  ports: Mapping[str, int | str] | None = None, check: Check | None = None,
                   after: Sequence[str] | None = None, fields: Mapping[str, object] | None = None,
                   timeout: Duration | None = None) -> Request[int]:
         """As define(), for copies of a VM, at most one on each node that has the runner of this
@@ -132,7 +132,7 @@ class Deployments(Group[Mode]):
     def update(self, name: str, *, command: Sequence[str] | None = None,
                copies: Copies | None = None, rollout: Rollout | None = None,
                unit: str | None = None, cpu: Cpu | None = None, memory: Memory | None = None,
-               ports: Mapping[str, int] | None = None, check: Check | None = None,
+               ports: Mapping[str, int | str] | None = None, check: Check | None = None,
                after: Sequence[str] | None = None,
                constraints: Constraints | None = None, fields: Mapping[str, object] | None = None,
                timeout: Duration | None = None) -> Request[int]:

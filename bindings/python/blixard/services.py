@@ -88,7 +88,7 @@ class Services(Group[Mode]):
                files: Mapping[str, str] | None = None,
                enforce: Sequence[str] | None = None,
                without_quorum: WithoutQuorum | None = None,
-               ports: Mapping[str, int] | None = None, check: Check | None = None,
+               ports: Mapping[str, int | str] | None = None, check: Check | None = None,
                after: Sequence[str] | None = None, address: str | None = None,
                colocation: str | None = None, data: Mapping[str, object] | None = None,
                parts: Sequence[str] | None = None,
@@ -111,7 +111,7 @@ class Services(Group[Mode]):
                         memory: Memory = 0, priority: int = 0, group: str | None = None,
                         constraints: Constraints = (), stop_timeout: Duration | None = None,
                         failures_max: int = 0, without_quorum: WithoutQuorum | None = None,
-                        ports: Mapping[str, int] | None = None, check: Check | None = None,
+                        ports: Mapping[str, int | str] | None = None, check: Check | None = None,
                         after: Sequence[str] | None = None, colocation: str | None = None,
                         timeout: Duration | None = None) -> Request[None]:
         """Defines a workload for the driver of that name, or replaces its definition. All other
@@ -140,7 +140,7 @@ class Services(Group[Mode]):
                files: Mapping[str, str | None] | None = None,
                enforce: Sequence[str] | None = None,
                without_quorum: WithoutQuorum | None = None,
-               ports: Mapping[str, int] | None = None, check: Check | None = None,
+               ports: Mapping[str, int | str] | None = None, check: Check | None = None,
                after: Sequence[str] | None = None, address: str | None = None,
                colocation: str | None = None, data: Mapping[str, object] | None = None,
                parts: Sequence[str] | None = None,

@@ -102,6 +102,9 @@ static bool search_add(struct search *search, const char *name, json_t *demand)
 	{
 		json_t *list;
 
+		if (!json_is_integer(port)) {
+			continue; /* "auto" */
+		}
 		(void)snprintf(number, sizeof number, "%lld", (long long)json_integer_value(port));
 		if (json_object_get(search->by_port, number) == NULL) {
 			(void)json_object_set_new(search->by_port, number, json_array());
@@ -220,7 +223,8 @@ static void search_judge(struct search *search, const struct step *step)
 	json_object_foreach(ports, name, port)
 	{
 		(void)snprintf(number, sizeof number, "%lld", (long long)json_integer_value(port));
-		if (step->section->record >= 0 && search_judge_port(search, step, number)) {
+		if (json_is_integer(port) && step->section->record >= 0 &&
+			search_judge_port(search, step, number)) {
 			return;
 		}
 	}

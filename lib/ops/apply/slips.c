@@ -359,10 +359,22 @@ static void search_check(const struct search *search, const struct node *check)
 	}
 }
 
+static bool has_auto_port(const struct node *definition)
+{
+	const struct node *ports = value_of(definition, "ports");
+	bool has = ports != NULL && strstr(ports->text, "=auto") != NULL;
+
+	for (size_t i = 1; ports != NULL && i < ports->count; i += 2) {
+		has = has || strcmp(ports->items[i]->text, "auto") == 0;
+	}
+	return has;
+}
+
 void blx__slips_warn(struct syntax *syntax, const struct section *section, const json_t *shape,
 	const struct node *name, const struct node *definition)
 {
-	const struct search search = {syntax, section, shape, name->text};
+	const struct search search = {
+		syntax, section, shape, name->text, has_auto_port(definition)};
 	const struct node *command = field_of(definition, "command");
 	const struct node *env = field_of(definition, "env");
 	const struct node *check = field_of(definition, "check");

@@ -11,6 +11,7 @@ struct search {
 	const struct section *section;
 	const json_t *shape;
 	const char *name;
+	bool has_auto_port; /* so its host replaces ${BLIXARD_PORT_NAME} */
 };
 
 __attribute__((format(printf, 3, 4))) void blx__slip_warn(

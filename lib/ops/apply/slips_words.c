@@ -5,8 +5,9 @@
 
 #include <string.h>
 
-#define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-#define BLANKS   " \t\n"
+#define CAPITALS       "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define PORT_REFERENCE "${BLIXARD_PORT_"
+#define BLANKS         " \t\n"
 
 static bool is_one_of(const char *word, const char *const *words)
 {
@@ -45,6 +46,11 @@ static bool has_template_tag(const char *string)
 	return len > 0 && open[3] != '.' && strncmp(open + 3 + len, " }}", 3) == 0;
 }
 
+static bool is_port(const char *variable)
+{
+	return strncmp(variable, PORT_REFERENCE, strlen(PORT_REFERENCE)) == 0;
+}
+
 /* JSON has only one kind of quotes, so its author could not say that the dollar is meant. */
 static bool warn_of_variable(
 	const struct search *search, const char *field, const struct node *word)
@@ -52,6 +58,16 @@ static bool warn_of_variable(
 	int len = 0;
 	const char *variable = find_variable(word->text, &len);
 
+	while (variable != NULL && search->has_auto_port && is_port(variable)) {
+		variable = find_variable(variable + len, &len);
+	}
+	if (variable != NULL && is_port(variable)) {
+		blx__slip_warn(search, word,
+			"%s: nothing replaces %.*s, because no port is auto; write the number, or "
+			"make the port auto",
+			field, len < 60 ? len : 60, variable);
+		return true;
+	}
 	if (variable == NULL || word->is_single_quoted || word->kind == NODE_BLOCK ||
 		search->syntax->is_json) {
 		return false;

@@ -338,6 +338,33 @@ static int verdict_of(struct search *search, const char *name, const blx_record 
 	return blx__verdicts_of_record(&search->verdicts, record, flags, NULL);
 }
 
+/* Returns the ports with their fixed or assigned numbers. One that has no number yet stays "auto".
+ * NULL: out of memory. */
+static json_t *numbers_of(const blx_record *record)
+{
+	json_t *ports = object_of(record, "ports");
+	json_t *assigned = NULL;
+	bool ok = true;
+
+	for (void *at = json_object_iter(ports); ok && at != NULL;
+		at = json_object_iter_next(ports, at)) {
+		json_t *number;
+
+		if (json_is_integer(json_object_iter_value(at))) {
+			continue;
+		}
+		assigned = assigned != NULL ? assigned : object_of(record, "assigned_ports");
+		number = json_object_get(assigned, json_object_iter_key(at));
+		ok = assigned != NULL &&
+		     (number == NULL || json_object_iter_set(ports, at, number) == 0);
+	}
+	json_decref(assigned);
+	if (!ok) {
+		json_decref(ports);
+	}
+	return ok ? ports : NULL;
+}
+
 static int instance_add(
 	struct search *search, const char *instance, const blx_record *record, bool needs_ports)
 {
@@ -354,14 +381,15 @@ static int instance_add(
 	if (rv != 0 || (verdict != BLX_VERDICT_READY && verdict != BLX_VERDICT_UNCONFIRMED)) {
 		return rv;
 	}
-	ports = object_of(record, "ports");
+	ports = numbers_of(record);
 	rv = ports != NULL ? node_find(search, string_of(record, "owner"))
 			   : fail_memory(search->error);
 	json_object_foreach(ports, port_name, port)
 	{
-		rv = rv != 0 ? rv
-			     : row_add(search, instance, record, verdict, port_name,
-				       json_integer_value(port));
+		if (rv == 0 && json_is_integer(port)) {
+			rv = row_add(search, instance, record, verdict, port_name,
+				json_integer_value(port));
+		}
 	}
 	if (rv == 0 && json_object_size(ports) == 0 && !needs_ports) {
 		rv = row_add(search, instance, record, verdict, "", 0);

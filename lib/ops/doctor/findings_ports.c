@@ -116,7 +116,9 @@ json_t *blx__summary_note_ports(
 		char *number = stpcpy(stpcpy(key, owner), ":");
 		json_t *rival;
 
-		len = len < sizeof "65535" ? len : 0;
+		if (len == 0 || len >= sizeof "65535") {
+			continue; /* "auto" */
+		}
 		memcpy(number, at, len);
 		number[len] = '\0';
 		rival = json_object_get(taken->names, key);

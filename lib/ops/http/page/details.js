@@ -90,6 +90,7 @@ async function service(view) {
 				...usageFacts(view, record.state === "Running" && {kind, name}),
 				Journal: node && logsLink(view, {kind, name})})),
 			h("div", {}, section("Definition", facts({Runs: runs(record), Ports: pairs(record.ports),
+				"Assigned ports": pairs(record.assigned_ports),
 				Address: record.address, Check: check(record), Data: dataOf(record),
 				Parts: record.parts?.join(", "), ...needFacts(record)})), inputs(view, record))),
 		events(view, kind, record),
