@@ -11,6 +11,8 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 printf '%s\n' 'unit *.service' "command $SERVE" 'command /bin/sleep' 'command /usr/bin/python3' >"$dir/units.list"
 host_unit() {
 	installed_unit "$1"
+	# shellcheck disable=SC2016 # systemd replaces it
+	printf '[Service]\nExecStart=%s 0.0.0.0 $BLIXARD_PORT_HTTP /run/sick\n' "$SERVE" >"$dir/h$1/units/packaged.service"
 	printf '[Socket]\nListenStream=7003\n' >"$dir/h$1/units/lazy.socket"
 	printf '[Unit]\nRequires=lazy.socket\nAfter=lazy.socket\n[Service]\nExecStart=/bin/sleep infinity\n' \
 		>"$dir/h$1/units/lazy.service"
@@ -160,3 +162,39 @@ until_true 60 rollout_is app Reverted
 expect 0 "does not listen on its port http" b deploy history app
 until_true 60 rollout_is local Complete
 expect 0 "" test "$(b deploy status local -o json | jq .version)" = 2
+
+echo "-- copies with an assigned port share the hosts, and answer at their endpoints"
+cat >"$dir/many.yaml" <<YAML
+services:
+  many:
+    command: [$SERVE, 0.0.0.0, "\${BLIXARD_PORT_HTTP}", /run/sick]
+    copies: 6
+    ports: {http: auto}
+    check: {http: /, every: 500ms, timeout: 5s}
+    update: {healthy_for: 1s}
+  packaged: {wanted: running, "on": [n2], ports: {http: auto}}
+YAML
+endpoints_of() { b svc endpoints "$1" --consistent -o json | jq -r '.endpoints[] | "\(.address)/\(.port)"' | sort -u; }
+answers() { # ADDRESS/PORT
+	# shellcheck disable=SC2016 # the inner shell replaces it
+	host_in 1 bash -c 'exec 3<>"/dev/tcp/$1" && echo GET / >&3 && grep -q hi <&3' - "$1"
+}
+expect 0 "" b apply --strict --check "$dir/many.yaml"
+expect 0 "" b apply --wait "$dir/many.yaml"
+mapfile -t places < <(endpoints_of many && endpoints_of packaged)
+[ ${#places[@]} = 7 ] || fail "the endpoints are ${places[*]}"
+for place in "${places[@]}"; do until_true 10 answers "$place"; done
+expect 0 "no changes" b apply "$dir/many.yaml"
+expect 0 "http: auto" b dump
+expect 0 "http=${places[6]#*/}" b svc status packaged
+expect 2 "floating address" b deploy set many --address 10.79.0.50/24
+expect 2 "a guest gets no variables" b vm define guest --ports http=auto
+
+echo "-- a service gets another port if a program has taken its own"
+b svc stop packaged --wait >/dev/null
+# shellcheck disable=SC2046 # the words of a command
+host_in 2 systemd-run -q $(serve 0.0.0.0 "${places[6]#*/}")
+until_true 10 answers "${places[6]}"
+expect 0 "" b svc start packaged --wait
+[ "$(endpoints_of packaged)" != "${places[6]}" ] || fail "$(b svc show packaged)"
+until_true 10 answers "$(endpoints_of packaged)"

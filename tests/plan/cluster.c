@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster_impl.h"
+#include "ports.h"
 
 #include "core/base/format.h"
 #include "lag.h"
@@ -239,6 +240,7 @@ static int start(const struct host *host, struct unit *unit, const struct blx__u
 		unit->copy = 0;
 		unit->has_copy = false;
 		unit->status.main_pid++;
+		ports_note_start(host, unit, call->setup);
 		if (call->setup != NULL && call->setup->parts.data_kind != BLX__DATA_NONE) {
 			data_dirs_note_start(host, call->setup);
 		}
@@ -271,7 +273,8 @@ static void perform(const struct host *host, struct unit *unit, struct blx__unit
 	} else if (call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART) {
 		unit->has_parts_up =
 			call->setup != NULL && blx__unit_parts_any(&call->setup->parts);
-		error.code = start(host, unit, call);
+		error.code = ports_check_start(unit, call, &error);
+		error.code = error.code != 0 ? error.code : start(host, unit, call);
 	} else if (unit->fault == CLUSTER_STOPS_NOT) {
 		error.code = BLX_ETIMEOUT;
 	} else if (unit->fault == CLUSTER_STOP_HANGS && call->verb != BLX_UNIT_KILL) {
@@ -593,6 +596,7 @@ void host_finish(struct host *host)
 static void host_begin(struct host *host)
 {
 	fleet_host_init(&host->base, &units_ops);
+	ports_init_host(host);
 	host->base.agent.vm_driver = &blx__driver_vm;
 	host->base.agent.vmm = &host->vmm;
 	host->data_dirs.ops = &data_dirs_ops;

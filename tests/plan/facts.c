@@ -4,6 +4,7 @@
 
 #include "copies.h"
 #include "inputs.h"
+#include "ports.h"
 #include "store/record/service/definition.h"
 #include "store/record/table/fields.h"
 #include "store/record/service/ready.h"
@@ -448,6 +449,9 @@ const struct fact facts[] = {
 	{"the directory * on * has * writes", data_dir_has_writes},
 	{"the directory * on * is *", data_dir_has_state},
 	{"the directory * on * has the serial *", data_dir_has_serial},
+	{"* listens at * on *", ports_listens},
+	{"* has the arguments * on *", ports_has_args}, /* with commas between them */
+	{"all records have the ports of their processes", ports_are_published},
 	{"* keeps ...", inputs_are_kept},
 	{"* has * records", has_records},
 	{"the last version of * is *", last_version_is},

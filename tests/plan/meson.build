@@ -11,11 +11,13 @@ foreach name : ['three-in-the-morning', 'apart-and-together',
 endforeach
 
 plan_cluster = static_library('blx-plan-cluster', files('cluster.c', 'copies.c', 'lag.c', 'oracle.c', 'regions.c',
+    'ports.c',
     'cluster_store.c', 'data_copies.c', 'data_dirs.c', '../support/fake_data.c'),
   include_directories: [inc_public, inc_lib, inc_tests], dependencies: member_deps, build_by_default: false)
 plan_fleet = [fixtures['feed'], fixtures['fleet']]
 
 plan_story = executable('plan-story', files('colocation.c', 'data_phrases.c', 'facts.c', 'inputs.c', 'jobs.c',
+    'port_phrases.c',
     'period.c', 'plans.c', 'story.c'),
   link_whole: plan_fleet + [plan_cluster], link_args: oracle_link_args, kwargs: member_args)
 foreach name : [
@@ -25,6 +27,7 @@ foreach name : [
     'copies-evicted', 'copies-fault-ends', 'data-rejoined', 'fence-time-reboot', 'first-start-forbidden',
     'gate-timeout', 'job-late-start',
     'pinned-down', 'ports', 'ports-colocation', 'ports-copies', 'ports-floating', 'ports-shared',
+    'ports-auto', 'ports-auto-copies', 'ports-auto-returns',
     'check', 'check-migration', 'check-restart', 'order',
     'colocation', 'colocation-failover', 'colocation-leave', 'colocation-migration',
     'colocation-join', 'colocation-reassign', 'colocation-rollback',
@@ -76,6 +79,7 @@ endforeach
 # The leader of a shard does not see the renewals of hosts.
 test('plan-vm-live-source-lost', plan_story, args: [files('vm-live-source-lost.story')], suite: 'unit')
 foreach name : ['adopted', 'fence', 'late-drain', 'later', 'removed', 'restart', 'return', 'room', 'ports-lag',
+    'ports-auto',
     'colocation-lag', 'namesake-lag', 'stale-claim', 'stale-copies', 'stale-fence', 'stale-inputs', 'twins', 'twins-recovered']
   test('plan-sharded-' + name, plan_story, args: [files('sharded-' + name + '.story')], suite: 'unit')
 endforeach

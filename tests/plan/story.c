@@ -11,6 +11,7 @@
 
 #include "copies.h"
 #include "inputs.h"
+#include "ports.h"
 #include "period.h"
 #include "store/record/service/unit_report.h"
 #include "unit/workload/host/fleet.h"
@@ -748,6 +749,8 @@ static const struct script_command phrases[] = {
 	{"when an operator whose clock is slow migrates * to *", migrate_by_slow_clock},
 	{"when an operator migrates * with its data to *", copy_data},
 	{"when an operator replaces the data of * on *", replace_data},
+	{"given hosts assign * ports", ports_narrow},
+	{"when other programs have the ports ...", ports_occupy},
 	{"when the list of * changes", change_list},
 	{"when the drain of * copies data", allow_drain_copies},
 	{"when an operator aborts the migration", abort_migration},

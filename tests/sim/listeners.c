@@ -5,14 +5,59 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "member.h"
+#include "store/record/input/delivery.h"
 #include "workload/host/check/prober.h"
+#include "workload/host/run/agent.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 bool sim_unit_lacks_port(const struct sim_unit *unit)
 {
-	return unit->manager->foreign_port == SIM_FIRST_PORT + unit->number;
+	return unit->port == 0 && unit->manager->foreign_port == SIM_FIRST_PORT + unit->number;
+}
+
+uint16_t sim_port_of_setup(const struct blx__unit_setup *setup)
+{
+	struct blx__delivery delivery;
+	struct blx__input input;
+
+	if (setup == NULL || setup->inputs == NULL ||
+		blx__delivery_decode(setup->inputs, setup->inputs_len, &delivery) != 0) {
+		return 0;
+	}
+	while (blx__delivery_next(&delivery.inputs, &input)) {
+		if (strcmp(input.name, "BLIXARD_PORT_MAIN") == 0) {
+			return (uint16_t)strtoul(input.text, NULL, 10);
+		}
+	}
+	return 0;
+}
+
+/* NULL: no process of the host has that assigned port. */
+static struct sim_unit *holder_of(
+	struct sim_manager *manager, uint16_t port, const struct sim_unit *but)
+{
+	for (unsigned i = 0; port != 0 && i < manager->copies->count; i++) {
+		struct sim_unit *unit = &manager->list[i];
+
+		if (unit != but && unit->has_process && unit->port == port) {
+			return unit;
+		}
+	}
+	return NULL;
+}
+
+void sim_unit_judge_port(const struct sim_unit *unit)
+{
+	const struct sim_unit *other = holder_of(unit->manager, unit->port, unit);
+
+	if (other != NULL) {
+		sim_fail(sim_manager_world(unit->manager), "u%u and u%u run with the port %u on %s",
+			other->number, unit->number, (unsigned)unit->port,
+			unit->manager->env->host.name);
+	}
 }
 
 static bool is_working(const struct sim_unit *unit)
@@ -121,8 +166,10 @@ static struct blx__probe *probe_port(
 	struct blx__probe *probe = blx__calloc(1, sizeof *probe);
 	struct blx__probe_result *result = &probe->result;
 	uint16_t port = request->ports[0];
-	struct sim_unit *unit = &manager->list[port - SIM_FIRST_PORT];
-	bool is_foreign = sim_unit_lacks_port(unit);
+	bool is_fixed = port >= SIM_FIRST_PORT && port < BLX__ASSIGN_FIRST;
+	struct sim_unit *unit =
+		is_fixed ? &manager->list[port - SIM_FIRST_PORT] : holder_of(manager, port, NULL);
+	bool is_foreign = unit != NULL && sim_unit_lacks_port(unit);
 	bool passes;
 
 	PRE(request->ports_count == 1);
@@ -131,9 +178,9 @@ static struct blx__probe *probe_port(
 	passes = !result->is_taken;
 	if (passes && request->kind != BLX__PROBE_SOCKETS) {
 		passes = has_address(manager, request) &&
-			 (is_foreign || sim_unit_passes_probe(unit));
+			 (is_foreign || (unit != NULL && sim_unit_passes_probe(unit)));
 	}
-	if (!passes) {
+	if (!passes && unit != NULL) {
 		unit->probe_failed_ns = sim_manager_world(manager)->now_ns;
 	}
 	result->outcome = passes ? BLX__PROBE_PASSED : BLX__PROBE_FAILED;

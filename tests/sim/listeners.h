@@ -11,6 +11,15 @@
 
 #include "manager.h"
 
+/* The numbers that a host assigns: so few that services often want the same one. */
+#define SIM_ASSIGNED_PORTS (SIM_LEFT + 1)
+
+/* Returns the assigned port in the variables of a start; 0: there is none. setup may be NULL. */
+uint16_t sim_port_of_setup(const struct blx__unit_setup *setup);
+
+/* Call when the unit has got a process. No other process of its host may have its assigned port. */
+void sim_unit_judge_port(const struct sim_unit *unit);
+
 /* Returns whether another server has the unit's port on this host. */
 bool sim_unit_lacks_port(const struct sim_unit *unit);
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "manager.h"
 
+#include "listeners.h"
+
 #include "fence_agents.h"
 #include "store/record/cluster/fence_agent.h"
 #include "address.h"
@@ -255,6 +257,7 @@ static void on_call(struct blx__units *units, struct blx__unit_call *call)
 	message->exclusive = call->setup == NULL || call->setup->exclusive;
 	message->epoch = call->setup != NULL ? call->setup->epoch : 0;
 	message->copy_digest = call->setup != NULL ? call->setup->copy_digest : 0;
+	message->port = sim_port_of_setup(call->setup);
 	message->is_transient = call->setup != NULL && call->setup->argv != NULL;
 	message->only_binds = call->setup != NULL && call->setup->only_binds;
 	message->stays = call->setup != NULL && call->setup->stays;

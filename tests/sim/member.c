@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "member.h"
 
+#include "listeners.h"
 #include "cluster/group/stats.h"
 #include "core/base/assert.h"
 #include "cluster.h"
@@ -240,6 +241,8 @@ static int open_and_begin(struct sim_member *member, blx_error *error)
 		service->migration->steward.boot.kernel = sim_env_boot_id(&member->env);
 		blx__service_use_units(service, &member->manager.units);
 		service->migration->steward.agent.own_address = member->address; /* listeners.h */
+		service->migration->steward.agent.assign =
+			(struct blx__agent_assign){.count = SIM_ASSIGNED_PORTS};
 		service->migration->steward.agent.data_dirs = &member->data_helper.dirs;
 	}
 	if (plan->vms > 0) {

@@ -184,6 +184,7 @@ static bool define(struct sim_operator *op, const struct sim_member *member, str
 	}
 	if (plan->site) {
 		sim_readiness_define_port(rng, service, unit);
+		sim_readiness_assign_port(plan, service);
 	}
 	sim_colocator_define(&op->operators->colocator, unit, service);
 	(void)sim_call_with_record(call, SIM_SERVICE_DEFINE, name, BLX_RECORD_SERVICE, service);

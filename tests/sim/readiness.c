@@ -60,6 +60,14 @@ void sim_readiness_define_port(struct blx__rng *rng, struct blx__service *servic
 	}
 }
 
+/* It draws no random number: the stop timeout decides. */
+void sim_readiness_assign_port(const struct sim_plan *plan, struct blx__service *service)
+{
+	if (!plan->upgrade && service->address[0] == '\0' && service->stop_timeout % 3 != 0) {
+		service->ports[0].number = 0;
+	}
+}
+
 /* A host goes by its own replica, which has at least the change that gave it the token. The changes
  * of several groups have no order, so with sharded services it may have any earlier state. */
 static void follow_order(struct sim_readiness *readiness, unsigned unit,

@@ -26,6 +26,8 @@ void sim_readiness_define(struct blx__rng *rng, struct blx__service *service, un
 
 /* Then declares its port, and may probe that instead of running a command. */
 void sim_readiness_define_port(struct blx__rng *rng, struct blx__service *service, unsigned unit);
+/* Makes that port "auto" for some services. */
+void sim_readiness_assign_port(const struct sim_plan *plan, struct blx__service *service);
 
 /* Some member was the first to apply this change of that unit's service. A record that does not
  * exist is zeroed. */

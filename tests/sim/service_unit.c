@@ -91,6 +91,7 @@ void sim_unit_begin_process(struct sim_unit *unit)
 	if (!copies->is_excused[i]) {
 		judge_copy(unit);
 	}
+	sim_unit_judge_port(unit);
 	sim_data_see_start(unit);
 	copies->epoch[i] = unit->epoch > copies->epoch[i] ? unit->epoch : copies->epoch[i];
 	copies->running[i]++;
@@ -276,6 +277,7 @@ static void perform_start(struct sim_unit *unit, struct sim_message *message)
 		return;
 	}
 	unit->stop_ns = message->stop_ns;
+	unit->port = message->port;
 	job_await(unit, message,
 		message->verb == BLX_UNIT_START ? SIM_UNIT_JOB_START : SIM_UNIT_JOB_RESTART);
 }
