@@ -126,6 +126,7 @@ static int stamp_if_passed(struct data *data, bool syncs)
 				       "identity", stamp.identity));
 	if (rv == 0) {
 		leave_request(data, json_object_get(data->request->results, "stamp"));
+		data_keep_stamp(data, stamp.id);
 	}
 	return rv;
 }
@@ -193,6 +194,7 @@ static int read_claim(struct request *request, struct blx__data_claim *ret_claim
 	int64_t kind = 0;
 	int rv = request_number(request, "kind", BLX__DATA_REPLICATED, &kind);
 
+	rv = rv != 0 ? rv : request_number(request, "epoch", BLX__STAMP_NUMBER_MAX, &claim.epoch);
 	if (rv == 0 &&
 		(kind == BLX__DATA_NONE || !is_name(claim.service) || !is_name(claim.node) ||
 			(claim.cluster != NULL && strspn(claim.cluster, "0123456789abcdef") !=

@@ -58,6 +58,12 @@ int data_read_stamp(struct data *data);
 /* Replaces the stamp durably; the state absent removes it. Needs the lock. */
 int data_write_stamp(struct data *data, const struct blx__stamp_file *file);
 
+/* ---- data_kept.c ---- */
+
+/* Keeps a copy of the stamp with that id. It only logs a failure, because a full /var must not keep
+ * the service down. */
+void data_keep_stamp(const struct data *data, int64_t id);
+
 /* ---- data_mounts.c ---- */
 
 /* Notes in data->dir whether the host has a mount for path that is down. Of path, the first

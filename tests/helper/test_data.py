@@ -79,6 +79,19 @@ class Data(unittest.TestCase):
             "id": first["id"], "serial": 2, "service": "db", "node": "n1", "state": "current"})
         self.assertEqual(sorted(os.listdir(self.dir)), [".blixard-data", "table"])
 
+    def test_the_host_keeps_the_last_stamp_where_any_user_can_read_it(self):
+        os.umask(0o077)
+        self.stamp(epoch=7, cluster="ab")
+        stamp = self.stamp(epoch=9, cluster="ab", accepted=True)
+        (kept,) = (self.etc / "stamps").iterdir()
+        self.assertEqual(json.loads(kept.read_text()), {
+            "service": "db", "cluster": "ab", "path": str(self.dir), "id": stamp["id"], "epoch": 9})
+        self.assertEqual([path.stat().st_mode & 0o777 for path in (kept.parent, kept)],
+                         [0o755, 0o644])
+        kept.unlink()
+        kept.mkdir()
+        self.stamp(epoch=10)  # a start does not depend on it
+
     def test_refuses_a_copy_an_old_stamp_and_what_is_left_of_a_wipe(self):
         self.stamp()
         old = self.file.read_text()

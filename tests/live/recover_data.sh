@@ -12,7 +12,7 @@ says() { [[ $(field 1 "$1" detail) == *"$2"* ]]; }                        # SERV
 has_starts() { [ "$(host_in "$1" cat "/run/$2/starts" | wc -l)" = "$3" ]; } # I SERVICE COUNT
 node_is() { b node show "$1" -o json | jq -e "$2"; }
 
-for i in 1 2 3; do printf 'data /run/%s\n' kept replaced unused later | host_in $i tee /etc/blixard.units >/dev/null; done
+for i in 1 2 3; do printf 'data /run/%s\n' kept replaced unused later undeclared | host_in $i tee /etc/blixard.units >/dev/null; done
 for name in kept replaced; do
 	for i in 1 2; do host_in $i install -D /dev/null "/run/$name/starts"; done
 	b svc define $name --data "/run/$name" --stop-timeout 1s -- /bin/sh -c "hostname >>/run/$name/starts; exec sleep infinity"
@@ -22,12 +22,17 @@ done
 b svc define other --stop-timeout 1s -- /bin/sleep infinity
 b svc start other --node n3 --wait
 b svc define unused --data /run/unused -- /bin/sleep infinity
+host_in 2 install -D /dev/null /run/undeclared/table
+b svc define undeclared --stop-timeout 1s -- /bin/sleep infinity
+b svc start undeclared --node n2 --wait
 b snapshot save "$dir/backup.db"
 b svc stop replaced --wait
 b svc data replaced --accept n2
 b svc start replaced --wait
 until_true 20 has_starts 2 replaced 1
-for name in kept replaced other; do b svc stop $name --wait; done
+b svc set undeclared --data /run/undeclared
+until_true 20 host_in 2 test -e /run/undeclared/.blixard-data
+for name in kept replaced other undeclared; do b svc stop $name --wait; done
 
 echo "-- the plan names the services, and they wait"
 for i in 1 2 3; do host_in $i systemctl stop blixard; done
@@ -37,6 +42,11 @@ expect 0 "where their data is: kept replaced unused." "$BLIXARD" recover --from 
 host_in 1 systemctl start blixard
 host_ready 1
 expect 0 "blixard svc data kept --current NODE" b svc data kept
+
+fence_says() { [[ $(b kv get /:config/recovered.fence) == *"$1"* ]]; }
+until_true 20 fence_says "blixard node confirm-off n2"
+b node confirm-off n2
+until_true 20 fence_says "wait for n3 to join"
 
 echo "-- what would end with a former member is refused"
 node_is n3 .gone
@@ -59,13 +69,14 @@ host_back 2
 b kv rm /:config/recovered.fence
 until_true 30 svc_runs 1 later 'n.'
 svc_runs 1 later n3 || fail "it runs on an empty directory"
-for name in kept replaced; do until_true 30 says $name "blixard svc data $name --current NODE"; done
-
-echo "-- a copy that is called current must have the stamp of the backup"
+until_true 30 says kept "blixard svc data kept --current NODE"
 b svc data kept --current n1
 until_true 30 has_starts 1 kept 2
-b svc data replaced --current n2
-until_true 30 says replaced "has other data"
+
+echo "-- the hosts know the data that was declared or accepted after the backup"
+until_true 30 says undeclared "n2 has run it with data in /run/undeclared"
+b svc data replaced --current n1
+until_true 30 says replaced "blixard svc data replaced --accept n2"
 b svc data replaced --accept n2
 until_true 30 has_starts 2 replaced 2
 has_starts 1 replaced 1 || fail "the service has started on the copy that was given up"

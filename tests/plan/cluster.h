@@ -67,6 +67,8 @@ void cluster_remove(const char *host);
 void cluster_rejoin(const char *host, bool keeps_id);
 /* Changes the records as a restore does, and removes all members. */
 void cluster_restore(void);
+/* The next restore takes the services and nodes of this moment. */
+void cluster_save(void);
 /* Another member leads, which has heard nothing so far. */
 void cluster_elect(void);
 

@@ -67,14 +67,23 @@ static int restore_item(const struct blx__item *item, void *data)
 	return rv;
 }
 
+static struct blx__image *backup; /* owned; NULL: none */
+
+void cluster_save(void)
+{
+	backup = blx__machine_pin(fleet.feed.machine);
+}
+
 void cluster_restore(void)
 {
-	struct blx__image *image = blx__machine_pin(fleet.feed.machine);
+	struct blx__image *image = backup != NULL ? backup : blx__machine_pin(fleet.feed.machine);
 
+	backup = NULL;
 	(void)blx__image_each_item(image, restore_item, NULL);
 	blx__image_unref(image);
 	world.restores++;
-	(void)cluster_put("/:config/recovered.fence", "true");
+	feed_line(&fleet.feed, BLX__TXN_PUT, "/:config/recovered", "{}");
+	(void)cluster_put("/:config/recovered.fence", BLX__RESTORE_FENCE_TEXT);
 	for (unsigned i = 0; i < world.count; i++) {
 		cluster_remove(world.hosts[i].base.name);
 	}

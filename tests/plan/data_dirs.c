@@ -35,7 +35,15 @@ static void op_cancel(struct blx__data_dirs *dirs, struct blx__data_call *call)
 	order_of(dirs, call)->call = NULL;
 }
 
-const struct blx__data_dirs_ops data_dirs_ops = {.call = op_call, .cancel = op_cancel};
+static int op_each_kept(struct blx__data_dirs *dirs,
+	void (*cb)(const struct blx__kept_stamp *stamp, void *data), void *data)
+{
+	return fake_data_each_kept(
+		&world.data, number_of(blx__container_of(dirs, struct host, data_dirs)), cb, data);
+}
+
+const struct blx__data_dirs_ops data_dirs_ops = {
+	.call = op_call, .cancel = op_cancel, .each_kept = op_each_kept};
 
 void data_dirs_step(struct host *host)
 {

@@ -13,19 +13,24 @@ when host a boots
 when host b boots
 when host a joins again with its old id
 
-# It has its node at once, without the drain. Exclusive services wait for the old cluster.
-given web is to run shared true
-then web runs on a within 3 s
+# It has its node at once, without the drain. Services wait for the old cluster.
+given web is to run shared true prefer a
+then host a has the status Active within 3 s
 then the record of db has "seen_node":"a@former"
 then db runs nowhere for 60 s
+then web runs nowhere
 
 # A host that joins during this time finds its node's settings.
 when host b joins again
 then the node record of b has "member":9 within 3 s
 then the node record of b has "zone":"east"
 then kept has a reservation
-then log runs nowhere for 15 s
-then db is Running within 15 s
+
+# Once no host is missing, only exclusive services wait for the old leases.
+when the node record of c says evicted true
+then web runs on a within 3 s
+then log runs nowhere for 12 s
+then db is Running within 20 s
 then log is Running within 2 s
 then host c has no record within 3 s
 then lost has no reservation

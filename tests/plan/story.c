@@ -322,6 +322,11 @@ static void rejoin_with_id(char **args)
 	cluster_rejoin(args[0], true);
 }
 
+static void save(char **args)
+{
+	cluster_save();
+}
+
 static void restore(char **args)
 {
 	cluster_restore();
@@ -783,6 +788,7 @@ static const struct script_command phrases[] = {
 	{"when host * is removed from the cluster", remove_host},
 	{"when host * joins again", rejoin},
 	{"when host * joins again with its old id", rejoin_with_id},
+	{"when a backup is saved", save},
 	{"when the cluster is restored", restore},
 	{"when host * shuts down", shut_down},
 	{"when host * boots", boot},

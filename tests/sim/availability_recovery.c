@@ -325,7 +325,7 @@ enum sim_excuse sim_recovery_judge_vip(
 		excuse = SIM_EXCUSE_NOT_WANTED;
 	} else if (blx__service_is_suspended(claim->service)) {
 		excuse = SIM_EXCUSE_MAINTENANCE;
-	} else if (sim_awaits_old_cluster(claim->member)) {
+	} else if (sim_awaits_old_cluster(claim->member, claim->service->shared)) {
 		excuse = SIM_EXCUSE_RESTORED;
 	}
 	if (!answers) {

@@ -137,7 +137,7 @@ enum sim_excuse sim_excuse_placement(
 	const struct blx__service *service = claim->service;
 	enum sim_cause cause = sim_cause_of_claim(judge, claim);
 
-	if (!service->shared && sim_awaits_old_cluster(claim->member)) {
+	if (sim_awaits_old_cluster(claim->member, service->shared)) {
 		return SIM_EXCUSE_RESTORED;
 	}
 	if (service->waiver == BLX_WAIVER_UNTRACED) {

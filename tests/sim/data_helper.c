@@ -188,11 +188,20 @@ static void on_cancel(struct blx__data_dirs *dirs, struct blx__data_call *call)
 	hang_up(call->impl);
 }
 
+static int on_each_kept(struct blx__data_dirs *dirs,
+	void (*cb)(const struct blx__kept_stamp *stamp, void *data), void *data)
+{
+	const struct sim_member *member = ((struct sim_data_helper *)dirs)->member;
+
+	return fake_data_each_kept(&member->cluster->data_dirs, member->number, cb, data);
+}
+
 /* ---- the whole ------------------------------------------------------------------ */
 
 void sim_data_helper_init(struct sim_data_helper *helper, struct sim_member *member)
 {
-	static const struct blx__data_dirs_ops ops = {.call = on_call, .cancel = on_cancel};
+	static const struct blx__data_dirs_ops ops = {
+		.call = on_call, .cancel = on_cancel, .each_kept = on_each_kept};
 
 	*helper = (struct sim_data_helper){.dirs.ops = &ops, .member = member};
 	sim_world_rng(member->env.world, "data helper", member->number, &helper->rng);

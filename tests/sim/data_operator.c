@@ -279,7 +279,9 @@ static bool repair(struct blx__rng *rng, struct sim_dataset *set, struct sim_cal
 		return sim_call_on(call, SIM_SERVICE_START, set->name);
 	}
 	if (set->is_undeclared) {
-		return service->seen == BLX_SERVICE_RUNNING && declare_later(set, call);
+		return (service->seen == BLX_SERVICE_RUNNING ||
+			       service->reason == BLX_REASON_NO_DATA) &&
+		       declare_later(set, call);
 	}
 	if (runs_on_foreign_stamp(set)) {
 		set->may_need_operator = true;

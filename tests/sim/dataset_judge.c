@@ -118,7 +118,7 @@ static void judge_directory(struct sim_dataset *set, unsigned host, const struct
 		count_start(set, host);
 	} else if (!dir->facts.is_unmounted && cannot_be_told(set, dir)) {
 		set->all->counters[SIM_DATA_UNTOLD]++;
-	} else if (set->is_undeclared) { /* SIM_EXCUSE_UNKNOWN_DATA */
+	} else if (set->is_undeclared && !set->is_traced) { /* SIM_EXCUSE_UNKNOWN_DATA */
 		set->all->cluster->scenario_counts[SIM_PASSED_UNKNOWN_DATA]++;
 	} else {
 		sim_fail(world_of(set), "data: %s starts on %c on %s", set->name, 'A' + (int)host,
@@ -268,7 +268,7 @@ bool sim_data_may_wait(const struct sim_copies *copies, unsigned unit)
 {
 	struct sim_dataset *set = sim_dataset_of(copies, unit);
 
-	return set != NULL && sim_dataset_is_declared(set) &&
+	return set != NULL && (sim_dataset_is_declared(set) || set->is_undeclared) &&
 	       set->record.reason == BLX_REASON_NO_DATA && set->record.detail[0] != '\0' &&
 	       (set->may_need_operator || is_excused(set) || may_be_lost(set) ||
 		       may_be_outdated(set));

@@ -44,7 +44,28 @@ static const struct fake_dir *find_backed_up(struct sim_dataset *set)
 	return NULL;
 }
 
-void sim_datasets_restored(struct sim_datasets *all)
+/* Returns a bit for each host that has stamped other data since the backup. */
+static unsigned find_witnesses(const struct sim_dataset *set)
+{
+	const struct sim_cluster *cluster = set->all->cluster;
+	unsigned witnesses = 0;
+
+	for (unsigned i = 0; set->record.unit[0] != '\0' && i < cluster->count; i++) {
+		const struct fake_data_host *host = &cluster->data_dirs.hosts[i];
+
+		for (size_t k = 0; k < host->kept_count; k++) {
+			const struct blx__kept_stamp *stamp = &host->kept[k];
+
+			witnesses |= (unsigned)(strcmp(stamp->service, set->name) == 0 &&
+						stamp->epoch >= set->record.epoch &&
+						stamp->id != set->record.data_stamp.id)
+				     << i;
+		}
+	}
+	return witnesses;
+}
+
+void sim_datasets_restored(struct sim_datasets *all, unsigned awaited)
 {
 	all->is_restoring = false;
 	for (unsigned i = 0; i < SIM_DATASETS; i++) {
@@ -58,8 +79,11 @@ void sim_datasets_restored(struct sim_datasets *all)
 		set->is_undeclared = set->was_declared && set->record.unit[0] != '\0' &&
 				     !sim_dataset_is_declared(set);
 		set->is_first |= sim_dataset_is_declared(set) && stamp->id == 0;
-		set->may_need_operator |= !has_known_stamp(set);
-		set->backed_up = set->kind == BLX__DATA_SHARED ? find_backed_up(set) : NULL;
+		set->may_need_operator |= !has_known_stamp(set) || find_witnesses(set) != 0;
+		set->is_traced = (find_witnesses(set) & awaited) != 0;
+		set->backed_up = set->kind == BLX__DATA_SHARED && !set->is_traced
+					 ? find_backed_up(set)
+					 : NULL;
 		set->awaits_name = set->kind != BLX__DATA_SHARED && has_known_stamp(set);
 	}
 }

@@ -8,6 +8,7 @@
 #include "cluster/offline/salvage.h"
 #include "cluster/offline/sources.h"
 #include "core/base/assert.h"
+#include "core/base/mem.h"
 #include "datasets.h"
 #include "groups.h"
 #include "meddler.h"
@@ -16,6 +17,7 @@
 #include "store/kv/path.h"
 #include "store/machine/command.h"
 #include "store/record/cluster/recover.h"
+#include "store/record/service/host_id.h"
 #include "store/record/service/waiver.h"
 #include "store/record/table/fields.h"
 #include "user.h"
@@ -186,6 +188,24 @@ static void see_restored_service(struct sim_disaster *disaster, const struct blx
 	}
 }
 
+static void see_restored_node(struct sim_disaster *disaster, const struct blx__item *item)
+{
+	static struct blx__host node;
+	const struct sim_cluster *cluster = disaster->guest.cluster;
+	char name[BLX_NAME_SIZE];
+
+	(void)snprintf(name, sizeof name, "%.*s", (int)(item->key_len - sizeof ":nodes"),
+		(const char *)blx__item_key(item) + sizeof ":nodes");
+	INVARIANT(blx__record_decode(blx__record_of(BLX_RECORD_HOST), blx__item_value(item),
+			  item->value_len, &node, NULL) == 0);
+	for (unsigned i = 0; i < cluster->count; i++) {
+		if (node.member != 0 && !node.evicted &&
+			strcmp(cluster->members[i].name, name) == 0) {
+			disaster->awaited |= disaster->hosts & 1U << i;
+		}
+	}
+}
+
 static int on_restored_item(const struct blx__item *item, void *data)
 {
 	struct sim_disaster *disaster = data;
@@ -197,6 +217,9 @@ static int on_restored_item(const struct blx__item *item, void *data)
 	}
 	if (cluster->groups != NULL) {
 		record_keep(&cluster->groups->records, item);
+	}
+	if (blx__item_begins(item, ":nodes", sizeof ":nodes")) {
+		see_restored_node(disaster, item);
 	}
 	if (blx__item_begins(item, ":services", sizeof ":services")) {
 		see_restored_service(disaster, &change);
@@ -227,7 +250,7 @@ static void records_replace(struct sim_disaster *disaster, const struct blx__ima
 	}
 	blx__tree_unref(old);
 	(void)blx__image_each_item(image, on_restored_item, disaster);
-	sim_datasets_restored(cluster->copies.datasets);
+	sim_datasets_restored(cluster->copies.datasets, disaster->awaited);
 }
 
 /* ---- the loss ------------------------------------------------------------------- */
@@ -374,16 +397,17 @@ static bool has_cleaned_up(const struct sim_disaster *disaster, const struct sim
 	       cluster->world->now_ns > sim_later_ns(joined_ns, leased_ns) + CLEANUP_NS;
 }
 
-/* SIM_EXCUSE_UNKNOWN_COPY. The old copy ends here, so that all judges go on. */
+/* SIM_EXCUSE_UNKNOWN_COPY, only for a host that the backup does not know. The old copy ends here,
+ * so that all judges go on. */
 static void on_start(const struct sim_message *start, void *data)
 {
 	struct sim_disaster *disaster = data;
 	struct sim_cluster *cluster = disaster->guest.cluster;
 
-	disaster->has_started = disaster->has_started || start->exclusive;
 	disaster->unknown[start->manager->env->host.number] &= ~(1U << start->unit);
 	for (unsigned i = 0; i < cluster->count; i++) {
-		if (has_cleaned_up(disaster, &cluster->members[i])) {
+		if ((disaster->awaited >> i & 1) != 0 ||
+			has_cleaned_up(disaster, &cluster->members[i])) {
 			continue;
 		}
 		for (unsigned k = 0; k < cluster->copies.count; k++) {
@@ -422,6 +446,7 @@ static int recover(struct sim_disaster *disaster, struct sim_member *host,
 	struct blx__image *first = NULL;
 	int rv = blx__found_cluster_id(&opts, id, error);
 
+	start.is_restore = true;
 	rv = rv != 0 ? rv : blx__salvage_rebase(backup, id, start, &first, error);
 	if (rv == 0) {
 		records_replace(disaster, first);
@@ -521,9 +546,39 @@ static void hosts_join(struct sim_disaster *disaster, unsigned left, bool is_bla
 		sim_scenario_pass(cluster->world,
 			is_late ? sim_between(rng, fence_s - 5, fence_s + 10) * SIM_S
 				: sim_spread(rng, SIM_MS, 3 * SIM_S));
-		cluster->scenario_counts[SIM_RESTORES_EARLY] += left == 0 && disaster->has_started;
+		cluster->scenario_counts[SIM_RESTORES_LATE] +=
+			left == 0 &&
+			cluster->world->now_ns > cluster->restored_ns + fence_s * SIM_S;
 		host_join(disaster, host);
 	}
+}
+
+/* As "blixard node confirm-off", for one node of the backup at a time. */
+static bool misses_no_host(struct sim_disaster *disaster)
+{
+	static struct blx__host node;
+	const struct blx__record *of = blx__record_of(BLX_RECORD_HOST);
+	struct sim_cluster *cluster = disaster->guest.cluster;
+	struct sim_member *leader = sim_cluster_leader(cluster);
+
+	for (char name[] = "A"; leader != NULL && name[0] <= 'Z'; name[0]++) {
+		char key[] = ":nodes\0?";
+		char *text;
+
+		if (sim_record_read(leader, BLX_RECORD_HOST, name, &node) == 0 ||
+			node.member != BLX__MEMBER_RECOVERED || node.evicted ||
+			blx__group_member_id(leader->node->group, name) != 0) {
+			continue;
+		}
+		key[sizeof ":nodes"] = name[0];
+		node.evicted = 1;
+		text = blx__record_encode(of, &node, NULL);
+		write_key(disaster, key, sizeof key - 1, text);
+		blx__free(text);
+		sim_scenario_pass(cluster->world, 1100 * SIM_MS);
+		return false;
+	}
+	return leader != NULL;
 }
 
 /* A shutdown that the faults have begun would end a member of the new cluster. */
@@ -568,6 +623,8 @@ void sim_disaster_run(struct sim_disaster *disaster)
 	hosts_join(disaster, left, is_blackout);
 	if (is_blackout) {
 		write_key(disaster, BLX__RECOVER_FENCE_KEY, BLX__RECOVER_FENCE_LEN, NULL);
+	} else {
+		(void)await(disaster, misses_no_host, "a host cannot be confirmed to be off");
 	}
 	cluster->are_guests_paused = false;
 	cluster->scenario_counts[SIM_RESTORES]++;

@@ -2,7 +2,8 @@
 /*
  * An operator who saves one backup among the faults. When these end, the cluster is lost, and the
  * operator restores it as docs/operate/recovery.md says: one host recovers, and the others join,
- * some only after the new cluster's wait. The hosts keep their units and their data.
+ * some only after the old leases have ended. The hosts keep their units and their data. The
+ * operator confirms that the other hosts of the backup are off.
  *
  * The judges stay on. They see each record of the old cluster go, and each restored one come.
  * The rest of the run happens in the new cluster.
@@ -28,7 +29,7 @@ struct sim_disaster {
 
 	unsigned hosts;                    /* a bit for each host of the new cluster */
 	uint64_t joined_ns[SIM_HOSTS_MAX]; /* 0: not yet */
-	bool has_started;                  /* the new cluster has started a unit */
+	unsigned awaited;                  /* a bit for each of them that the backup knows */
 	/* By host, a bit for each unit that the old cluster has left running in another way than
 	 * the backup says: it stays, it is shared, or it is exclusive. */
 	unsigned unknown[SIM_HOSTS_MAX];

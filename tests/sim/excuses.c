@@ -44,7 +44,8 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 	[SIM_EXCUSE_SHORT_LIMIT] = {"short-limit", H, FURTHER, SETUP, 0,
 		"health.degraded_after is below two heartbeats"},
 	[SIM_EXCUSE_RESTORED] = {"restored", R, "operate/recovery.md#restore", FAULT, 90,
-		"an exclusive service waits for the leases of the cluster that a restore replaces"},
+		"a service waits for the hosts or the leases of the cluster that a restore "
+		"replaces"},
 
 	[SIM_EXCUSE_HOST_FAULT] = {"host-fault", T | R | H, TIMES, FAULT, 10,
 		"a host is down, cut off or without a disk. Only its beginning restarts a "
@@ -138,15 +139,16 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 		"a rebuild can empty the last copy of a group"},
 	/* Of the judges of copies and of data. scenarios.h counts each case. */
 	[SIM_EXCUSE_UNKNOWN_COPY] = {"unknown-copy", 0, "operate/recovery.md#restore", SETUP, 10,
-		"a host without a lease of the restored cluster runs a unit that stays, is shared "
-		"or "
-		"is exclusive, and the backup says otherwise",
+		"a host that has joined after the backup, and has no lease of the restored "
+		"cluster, "
+		"runs a unit in another way than the backup says",
 		"the restored cluster starts a second copy"},
 	[SIM_EXCUSE_UNKNOWN_DATA] = {"unknown-data", 0,
 		"operate/data.md#after-a-recovery-or-a-promotion", SETUP, 0,
-		"the backup has the service without its data, which is not declared again yet",
-		"the service starts by itself, on a directory that lacks acknowledged writes. "
-		"Shared data that is declared again gets no stamp, and the status does not say so"},
+		"the backup has the service without its data, and each host that has stamped that "
+		"data "
+		"is lost, or has joined after the backup",
+		"the service starts by itself, on a directory that lacks acknowledged writes"},
 	[SIM_EXCUSE_CLONE_STAYS] = {"clone-stays", 0, "operate/recovery.md#a-cloned-host", SETUP, 0,
 		"the replaced machine still runs a unit that stays",
 		"a clone starts a second copy of that unit"},

@@ -117,3 +117,12 @@ bool __wrap_blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms)
 	       sim_mutations.which == SIM_MUTATE_HASTY_RESTORE ||
 	       __real_blx__scene_has_outlived(scene, stop_ms);
 }
+
+bool __real_blx__restore_is_waiting(const struct blx__tree *tree);
+bool __wrap_blx__restore_is_waiting(const struct blx__tree *tree);
+
+bool __wrap_blx__restore_is_waiting(const struct blx__tree *tree)
+{
+	return sim_mutations.which != SIM_MUTATE_HASTY_RESTORE &&
+	       __real_blx__restore_is_waiting(tree);
+}

@@ -5,6 +5,7 @@
 #include "cluster/member/impl.h"
 #include "meddler.h"
 #include "secrets.h"
+#include "store/record/service/host_id.h"
 #include "store/machine/shard/catalog.h"
 #include "store/record/cluster/failover_times.h"
 #include "store/record/service/address.h"
@@ -248,7 +249,8 @@ bool sim_change_node(struct blx__rng *rng, const struct sim_member *member, cons
 {
 	struct blx__host *info = calloc(1, sizeof *info);
 	bool exists = sim_record_read(member, BLX_RECORD_HOST, name, info) != 0;
-	bool is_out = info->draining || info->evicted;
+	/* A restored cluster would wait again for a host that is confirmed to be off. */
+	bool is_out = info->draining || (info->evicted && info->member != BLX__MEMBER_RECOVERED);
 
 	free(info);
 	if (rng == NULL || blx__rng_below(rng, 2) == 0) {

@@ -20,7 +20,7 @@ static const struct {
 } counters[SIM_OVERLAP_PAIRS] = {
 	[SIM_RESTORES] = {"restores from a backup", SIM_SCENARIO_RESTORE},
 	[SIM_RESTORES_BUSY] = {"taken while data was written", SIM_SCENARIO_RESTORE},
-	[SIM_RESTORES_EARLY] = {"with a start before the last join", SIM_SCENARIO_RESTORE},
+	[SIM_RESTORES_LATE] = {"with a join after the old leases", SIM_SCENARIO_RESTORE},
 	[SIM_RESTORES_NAMED] = {"starts on a copy named current", SIM_SCENARIO_RESTORE},
 	[SIM_CLONES_BESIDE] = {"clones beside the original", SIM_SCENARIO_CLONE},
 	[SIM_CLONES_INSTEAD] = {"clones in its place", SIM_SCENARIO_CLONE},
@@ -34,8 +34,8 @@ static const struct {
 	[SIM_NAMES_OLD] = {"with a copy of that data", SIM_SCENARIO_REUSE},
 	[SIM_OVERLAPS] = {"overlapping commands", SIM_SCENARIO_OVERLAP},
 	[SIM_OVERLAPS_DATA] = {"on a service with data", SIM_SCENARIO_OVERLAP},
-	[SIM_PASSED_UNKNOWN_COPY] = {"second copies that a backup did not know"},
-	[SIM_PASSED_UNKNOWN_DATA] = {"starts on old data that a backup did not declare"},
+	[SIM_PASSED_UNKNOWN_COPY] = {"second copies beside a host that a backup did not know"},
+	[SIM_PASSED_UNKNOWN_DATA] = {"starts on old data of which no awaited host knew"},
 	[SIM_PASSED_CLONE] = {"second copies on a clone of a unit that stays"},
 };
 
@@ -101,11 +101,16 @@ unsigned sim_scenario_lease_max_s(const struct sim_plan *plan)
 		       : BLX__SETTING_LEASE_MAX_MS / 1000;
 }
 
-bool sim_awaits_old_cluster(const struct sim_member *member)
+/* A shared service waits only while the key names a host. */
+bool sim_awaits_old_cluster(const struct sim_member *member, bool is_shared)
 {
-	return member->cluster->restored_ns != 0 &&
-	       blx__tree_get(blx__group_inside(member->node->group).tree,
-		       (const uint8_t *)BLX__RECOVER_FENCE_KEY, BLX__RECOVER_FENCE_LEN) != NULL;
+	static const char for_time[] = BLX__RESTORE_FENCE_TEXT "; " BLX__RECOVER_FENCE_TEXT;
+	const struct blx__item *fence = blx__tree_get(blx__group_inside(member->node->group).tree,
+		(const uint8_t *)BLX__RECOVER_FENCE_KEY, BLX__RECOVER_FENCE_LEN);
+
+	return member->cluster->restored_ns != 0 && fence != NULL &&
+	       !(is_shared && fence->value_len == strlen(for_time) &&
+		       memcmp(blx__item_value(fence), for_time, strlen(for_time)) == 0);
 }
 
 void sim_scenario_pass(struct sim_world *world, uint64_t ns)

@@ -21,7 +21,7 @@
 enum sim_scenario_counter {
 	SIM_RESTORES,
 	SIM_RESTORES_BUSY,  /* from a backup that was taken while a service wrote its data */
-	SIM_RESTORES_EARLY, /* a host joined only after the new cluster had started a unit */
+	SIM_RESTORES_LATE,  /* a host joined only after the old leases had ended */
 	SIM_RESTORES_NAMED, /* starts on a copy that the operator has called current */
 	SIM_CLONES_BESIDE,
 	SIM_CLONES_INSTEAD,
@@ -57,8 +57,8 @@ void sim_plan_scenario(struct sim_plan *plan, enum sim_scenario scenario);
 /* Returns the longest host lease that the run uses, and that its leaders assume. */
 unsigned sim_scenario_lease_max_s(const struct sim_plan *plan);
 
-/* Returns whether the member's cluster is restored, and starts no exclusive service yet. */
-bool sim_awaits_old_cluster(const struct sim_member *member);
+/* Returns whether the member's cluster is restored, and starts no such service yet. */
+bool sim_awaits_old_cluster(const struct sim_member *member, bool is_shared);
 
 /* Lets time pass. */
 void sim_scenario_pass(struct sim_world *world, uint64_t ns);

@@ -61,6 +61,32 @@ void fake_data_copy(
 	to->writes = from->writes;
 }
 
+static void keep_stamp(struct fake_data_host *host, const struct blx__data_claim *claim, int64_t id)
+{
+	struct blx__kept_stamp stamp = {.id = id, .epoch = claim->epoch};
+	size_t i = 0;
+
+	(void)snprintf(stamp.service, sizeof stamp.service, "%s", claim->service);
+	(void)snprintf(stamp.cluster, sizeof stamp.cluster, "%s",
+		claim->cluster != NULL ? claim->cluster : "");
+	(void)snprintf(stamp.path, sizeof stamp.path, "%s", claim->path);
+	while (i < host->kept_count && strcmp(host->kept[i].service, stamp.service) != 0) {
+		i++;
+	}
+	PRE(i < FAKE_DATA_KEPT_MAX);
+	host->kept_count += i == host->kept_count;
+	host->kept[i] = stamp;
+}
+
+int fake_data_each_kept(const struct fake_data *all, unsigned host,
+	void (*cb)(const struct blx__kept_stamp *stamp, void *data), void *data)
+{
+	for (size_t i = 0; i < all->hosts[host].kept_count; i++) {
+		cb(&all->hosts[host].kept[i], data);
+	}
+	return 0;
+}
+
 int fake_data_perform(
 	struct fake_data *all, unsigned host, struct blx__data_call *call, blx_error *error)
 {
@@ -85,5 +111,6 @@ int fake_data_perform(
 	}
 	blx__data_next_stamp(claim, &dir->facts, 1000 * ++all->last_number, &result->stamp, &file);
 	dir->facts.file = file;
+	keep_stamp(&all->hosts[host], claim, result->stamp.id);
 	return 0;
 }

@@ -10,6 +10,7 @@
 
 #define FAKE_DATA_HOSTS_MAX 32
 #define FAKE_DATA_DIRS_MAX  64
+#define FAKE_DATA_KEPT_MAX  8
 
 /* As a host: the server, or the disk, that all hosts reach. */
 #define FAKE_DATA_SERVER FAKE_DATA_HOSTS_MAX
@@ -30,6 +31,8 @@ struct fake_data {
 		bool is_unmounted; /* it does not reach the server's directories */
 		bool is_read_only;
 		bool hangs; /* the caller obeys this: no call is answered */
+		struct blx__kept_stamp kept[FAKE_DATA_KEPT_MAX];
+		size_t kept_count;
 	} hosts[FAKE_DATA_HOSTS_MAX];
 };
 
@@ -53,5 +56,9 @@ void fake_data_wipe(struct fake_data *all, struct fake_dir *dir);
 /* Does the work of a call, and sets its result. Returns the code for its done(). */
 int fake_data_perform(
 	struct fake_data *all, unsigned host, struct blx__data_call *call, blx_error *error);
+
+/* As each_kept of the table. */
+int fake_data_each_kept(const struct fake_data *all, unsigned host,
+	void (*cb)(const struct blx__kept_stamp *stamp, void *data), void *data);
 
 #endif

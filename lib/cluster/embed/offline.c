@@ -203,6 +203,8 @@ static int recovery_rebase(struct recovery *recovery, blx_error *error)
 	start = is_sole ? blx__salvage_start_at(
 				  blx__image_meta(old), blx__wall_ms(env), blx__random_u64(env))
 			: blx__salvage_start_of(old);
+	start.is_restore = blx__sources_are_a_file(recovery->sources);
+	start.salt ^= start.is_restore; /* initial members that differ in this must not agree */
 	recovery->found.salt = start.salt;
 	rv = blx__found_cluster_id(&recovery->found, recovery->cluster_id, error);
 	return rv != 0 ? rv
@@ -275,8 +277,9 @@ static void say_plan(const struct recovery *recovery, struct blx__buf *buf)
 			"when the host leases\n  of an old cluster without a quorum have "
 			"expired.\n"
 			"  A service in maintenance, or one that stays without a quorum, outlasts "
-			"that wait, and the source\n  may not know of it: stop it on its host, "
-			"or it may run twice. Locks do not wait at all:\n  stop the programs "
+			"that wait, and the source\n  may not know of it: stop it on each host "
+			"that is not awaited below, or it may run twice.\n  Locks do not wait at "
+			"all: stop the programs "
 			"that hold one.\n",
 			BLX__SALVAGE_KEY);
 		blx__chores_say(recovery->image, &recovery->found, buf);

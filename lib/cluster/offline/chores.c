@@ -4,6 +4,7 @@
 #include "cluster/offline/say.h"
 #include "core/base/mem.h"
 #include "store/record/cluster/pair_names.h"
+#include "store/record/cluster/recover.h"
 #include "store/record/cluster/zone.h"
 #include "store/record/service/data.h"
 #include "store/record/table/fields.h"
@@ -41,6 +42,19 @@ static bool lacks_current_copy(const struct blx__item *item, const struct blx__f
 	return tie.cause == BLX__TIE_CURRENT && tie.count == 0;
 }
 
+static bool is_awaited(const struct blx__item *item, const struct blx__found_opts *found)
+{
+	BLX__CLEANUP_FREE struct blx__host *node = blx__malloc(sizeof *node);
+
+	if (node == NULL || !blx__restore_is_waiting(blx__image_tree(found->image)) ||
+		blx__record_decode(blx__record_of(BLX_RECORD_HOST), blx__item_value(item),
+			blx__item_value_len(item), node, NULL) != 0) {
+		return false;
+	}
+	blx__free(node->extra);
+	return node->member != 0 && !node->evicted;
+}
+
 static const struct chore {
 	const char *dir;
 	/* NULL: each item of dir needs the chore. */
@@ -48,6 +62,8 @@ static const struct chore {
 	const char *what;
 	const char *advice;
 } chores[] = {
+	{":nodes", is_awaited, "Services wait until these hosts are members again",
+		"For each that is off for good, run \"blixard node confirm-off NAME\"."},
 	{":services", lacks_current_copy, "These services wait until you say where their data is",
 		"For each, \"blixard svc data NAME\" prints the command. Name the node that ran it "
 		"last."},
@@ -99,9 +115,10 @@ static void say_chore(const struct chore *chore, const struct blx__tree *tree,
 void blx__chores_say(
 	const struct blx__image *image, const struct blx__found_opts *found, struct blx__buf *buf)
 {
-	size_t i;
+	struct blx__found_opts opts = *found;
 
-	for (i = 0; i < sizeof chores / sizeof chores[0]; i++) {
-		say_chore(&chores[i], blx__image_tree(image), found, buf);
+	opts.image = image;
+	for (size_t i = 0; i < sizeof chores / sizeof chores[0]; i++) {
+		say_chore(&chores[i], blx__image_tree(image), &opts, buf);
 	}
 }

@@ -87,6 +87,7 @@ struct rebase {
 	struct blx__image_builder *builder;
 	struct blx__image_item note;
 	bool note_added;
+	const char *fence; /* its value */
 };
 
 static int add_note(struct rebase *rebase)
@@ -106,8 +107,8 @@ static int add_fence(const struct rebase *rebase)
 
 	fence.key = (const uint8_t *)BLX__RECOVER_FENCE_KEY;
 	fence.key_len = BLX__RECOVER_FENCE_LEN;
-	fence.value = (const uint8_t *)BLX__RECOVER_FENCE_TEXT;
-	fence.value_len = sizeof BLX__RECOVER_FENCE_TEXT - 1;
+	fence.value = (const uint8_t *)rebase->fence;
+	fence.value_len = strlen(rebase->fence);
 	fence.create_revision = fence.mod_revision;
 	fence.version = 1;
 	return blx__image_builder_add_item(rebase->builder, &fence);
@@ -216,7 +217,8 @@ int blx__salvage_rebase(const struct blx__image *image, const uint8_t cluster_id
 	struct blx__salvage_start start, struct blx__image **ret_image, blx_error *error)
 {
 	struct blx__image_meta meta = *blx__image_meta(image);
-	struct rebase rebase = {0};
+	struct rebase rebase = {
+		.fence = start.is_restore ? BLX__RESTORE_FENCE_TEXT : BLX__RECOVER_FENCE_TEXT};
 	uint8_t key[BLX__KEY_LEN_MAX];
 	char *text = note_text(image, start);
 	int rv;

@@ -3,8 +3,13 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/os/text_file.h"
 #include "store/kv/json.h"
+#include "store/record/service/leftovers.h"
 
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <string.h>
 
 static const char *verb_name(enum blx__data_verb verb)
@@ -40,13 +45,13 @@ static int encode_call(struct blx__buf *buf, const struct blx__data_socket *help
 {
 	const struct blx__data_claim *claim = &call->claim;
 	json_t *root = json_pack(
-		"{s:s, s:s, s:s, s:s*, s:s, s:s, s:i, s:s*, s:b, s:b, s:{s:I, s:I, s:s, s:s}}",
+		"{s:s, s:s, s:s, s:s*, s:s, s:s, s:i, s:s*, s:b, s:b, s:I, s:{s:I, s:I, s:s, s:s}}",
 		"verb", verb_name(call->verb), "service", claim->service, "node", claim->node,
 		"cluster", claim->cluster, "unit", call->unit, "path", claim->path, "kind",
 		(int)claim->kind, "drbd", call->drbd, "accepted", claim->is_accepted, "has_run",
-		claim->has_run, "stamp", "id", (json_int_t)claim->stamp.id, "serial",
-		(json_int_t)claim->stamp.serial, "node", claim->stamp.node, "identity",
-		claim->stamp.identity);
+		claim->has_run, "epoch", (json_int_t)claim->epoch, "stamp", "id",
+		(json_int_t)claim->stamp.id, "serial", (json_int_t)claim->stamp.serial, "node",
+		claim->stamp.node, "identity", claim->stamp.identity);
 	bool is_whole = root != NULL &&
 			(call->migration == NULL ||
 				json_object_update_new(root, encode_copy(helper, call)) == 0);
@@ -184,9 +189,45 @@ static void op_cancel(struct blx__data_dirs *dirs, struct blx__data_call *call)
 	blx__helper_hang_up(call->impl);
 }
 
+/* A file that is no stamp tells nothing. */
+static int read_kept(const char *name, struct blx__kept_stamp *ret_stamp)
+{
+	BLX__CLEANUP_FREE char *path = blx__strjoin(BLX__KEPT_STAMPS_DIR, "/", name);
+	BLX__CLEANUP_FREE char *text =
+		path != NULL ? blx__file_read(path, O_NOFOLLOW, BLX__KEPT_STAMP_SIZE) : NULL;
+
+	if (text == NULL) {
+		return path == NULL ? BLX_ENOMEM : BLX_EINVAL;
+	}
+	return blx__kept_stamp_decode(text, ret_stamp);
+}
+
+/* It needs no helper, because a host without data may have none. */
+static int op_each_kept(struct blx__data_dirs *dirs,
+	void (*cb)(const struct blx__kept_stamp *stamp, void *data), void *data)
+{
+	DIR *dir = opendir(BLX__KEPT_STAMPS_DIR);
+	const struct dirent *entry;
+	struct blx__kept_stamp stamp;
+	int rv = 0;
+
+	if (dir == NULL) {
+		return errno == ENOENT ? 0 : blx__code_of_errno(errno);
+	}
+	while (rv != BLX_ENOMEM && (entry = readdir(dir)) != NULL) {
+		rv = entry->d_name[0] != '.' ? read_kept(entry->d_name, &stamp) : BLX_EINVAL;
+		if (rv == 0) {
+			cb(&stamp, data);
+		}
+	}
+	(void)closedir(dir);
+	return rv == BLX_ENOMEM ? rv : 0;
+}
+
 void blx__data_socket_init(struct blx__data_socket *helper, struct blx__env *env, const char *path)
 {
-	static const struct blx__data_dirs_ops ops = {.call = op_call, .cancel = op_cancel};
+	static const struct blx__data_dirs_ops ops = {
+		.call = op_call, .cancel = op_cancel, .each_kept = op_each_kept};
 
 	*helper = (struct blx__data_socket){.dirs.ops = &ops,
 		.socket = {.env = env, .path = path, .unit = "blixard-data.socket"}};

@@ -11,6 +11,7 @@
 #include "workload/api/node_services.h"
 #include "workload/api/service.h"
 #include "store/record/rule/rule.h"
+#include "store/record/service/host_id.h"
 #include "store/record/service/waiver.h"
 
 #include <blixard/stay.h>
@@ -245,7 +246,7 @@ static int check_silent(struct order *order, const char *name, blx_error *error)
 	}
 	order->is_known = true;
 	/* The health of an unclaimed record is that of a new member, on another host. */
-	answers = node->member != 0 && node->health == BLX_HEALTH_HEALTHY &&
+	answers = node->member != 0 && !node->gone && node->health == BLX_HEALTH_HEALTHY &&
 		  node->status != BLX_HOST_FAILED;
 	blx__record_clear(BLX_RECORD_HOST, node);
 	return answers ? blx__error_set(error, BLX_ECONFLICT,
@@ -310,6 +311,18 @@ int blx_service_confirm_stopped(
 	return rv != 0 ? rv : blx__consensus_failed(visit_all(&order, confirm, error), error);
 }
 
+/* A restored cluster waits for each host of its backup that is not evicted. */
+static int change_former_node(void *record, int exists, void *data, blx_error *error)
+{
+	struct blx__host *node = record;
+
+	if (!exists || node->member != BLX__MEMBER_RECOVERED || node->evicted) {
+		return 1;
+	}
+	node->evicted = 1;
+	return 0;
+}
+
 int blx_host_confirm_off(
 	blx_client *client, const char *node, uint32_t timeout_ms, blx_error *error)
 {
@@ -320,6 +333,10 @@ int blx_host_confirm_off(
 	int rv = check_order(&order, "confirm that a host is off", error);
 
 	rv = rv != 0 ? rv : check_silent(&order, node, error);
+	if (rv == 0 && order.is_known) {
+		rv = blx__record_change(client, BLX_RECORD_HOST, node, order.until_ns,
+			change_former_node, NULL, error);
+	}
 	rv = rv != 0 ? rv : visit_all(&order, confirm, error);
 	if (rv == 0 && !order.is_known) {
 		return blx__error_set(error, BLX_ENOENT, "there is no node %.64s", node);

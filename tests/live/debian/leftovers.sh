@@ -35,6 +35,7 @@ made_once=(
 	'file /run/blixard-agentd/([a-z-]+|(fence|once|repeated)/system|fence/system/\.guard.*)$'
 	'record /:(capacity|units)/n.$'
 	'file .*/boot-ended$'
+	'file /var/lib/blixard-stamps(/\w+)?$' # one for each service with data
 	# One for each unit with data until the next boot, and one for each address.
 	'file /run/blixard-data/(redis-server\.service|\w+\.lock)$'
 	"record /:uses/addresses/$floating\$"

@@ -36,13 +36,18 @@ static void recover_service(struct blx__service *service)
 		memset(service->node, 0, sizeof service->node);
 		service->state = BLX_SERVICE_UNKNOWN;
 		(void)snprintf(service->detail, sizeof service->detail,
-			"the cluster was recovered: a host of the old one may still run it");
+			"the cluster was recovered: a host of the old one may still run it; see "
+			"\"blixard kv get /:config/recovered.fence\"");
 	}
 }
 
-/* The leader gives the record to the new member of that name (decide/depart.c). */
+/* The leader gives the record to the new member of that name (decide/depart.c). A restore waits for
+ * that member unless the node is evicted, as is one whose host ran no units. */
 static void recover_node(struct blx__host *node)
 {
+	if (node->member != 0 && node->member != BLX__MEMBER_RECOVERED) {
+		node->evicted = node->gone || node->lease == 0 || node->drivers_only;
+	}
 	node->lease = 0;
 	node->lease_boot = 0;
 	if (node->member != 0) {
@@ -76,6 +81,16 @@ static bool recover_job(struct blx__job *job)
 		}
 	}
 	return has_changed;
+}
+
+bool blx__restore_is_waiting(const struct blx__tree *tree)
+{
+	const struct blx__item *fence = blx__tree_get(
+		tree, (const uint8_t *)BLX__RECOVER_FENCE_KEY, BLX__RECOVER_FENCE_LEN);
+	size_t len = strlen(BLX__RESTORE_FENCE_TEXT);
+
+	return fence != NULL && fence->value_len >= len &&
+	       memcmp(blx__item_value(fence), BLX__RESTORE_FENCE_TEXT, len) == 0;
 }
 
 int blx__record_recover(const struct blx__item *item, char **ret_text)

@@ -17,6 +17,13 @@
 #define BLX__RECOVER_FENCE_LEN  (sizeof BLX__RECOVER_FENCE_KEY - 1)
 #define BLX__RECOVER_FENCE_TEXT "services start when no host of the old cluster can run them"
 
+/* After a restore from a backup, the value begins with this instead. No time then proves that a
+ * unit has ended, so services also wait for each host (service/leftovers.h). */
+#define BLX__RESTORE_FENCE_TEXT "the cluster was restored"
+
+/* Returns whether the tree has the key with such a value. */
+bool blx__restore_is_waiting(const struct blx__tree *tree);
+
 /* Sets *ret_text to the new value of the item, to be freed with blx__free(). NULL: the item
  * does not change. BLX_ENOMEM. */
 int blx__record_recover(const struct blx__item *item, char **ret_text);

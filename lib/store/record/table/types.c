@@ -7,6 +7,7 @@
 #include "store/record/table/fields.h"
 #include "store/record/table/structs.h"
 #include "store/record/table/types_impl.h"
+#include "store/record/service/leftovers.h"
 #include "store/record/service/unit_report.h"
 #include "store/record/service/use.h"
 
@@ -122,7 +123,30 @@ static const struct blx__field unit_row_fields[] = {
 static const struct blx__record unit_row_record =
 	PART("a unit", struct blx__unit_row, unit_row_fields);
 
+static const struct blx__field kept_stamp_fields[] = {
+	{TEXT(struct blx__kept_stamp, service), ALWAYS},
+	{TEXT(struct blx__kept_stamp, cluster)},
+	{TEXT(struct blx__kept_stamp, path)},
+	{COUNTER(struct blx__kept_stamp, id)},
+	{COUNTER(struct blx__kept_stamp, epoch)},
+};
+
+static const struct blx__record kept_stamp_record =
+	PART("a stamp", struct blx__kept_stamp, kept_stamp_fields);
+
+static const struct blx__field leftovers_fields[] = {
+	{COUNTER(struct blx__leftovers, recovery)},
+	{BOOL(struct blx__leftovers, has_units)},
+	{BOOL(struct blx__leftovers, has_more)},
+	{OBJECTS(struct blx__leftovers, stamps, &kept_stamp_record)},
+};
+
+const struct blx__record blx__leftovers_record =
+	PART("leftovers", struct blx__leftovers, leftovers_fields);
+
 static const struct blx__field unit_report_fields[] = {
+	{OBJECT(struct blx__unit_report, leftovers, &blx__leftovers_record),
+		ADDED(BLX__FORMAT_LEFTOVERS)},
 	{BOOL(struct blx__unit_report, full)},
 	{OBJECTS(struct blx__unit_report, units, &unit_row_record)},
 	{TEXT(struct blx__unit_report, list_fault), ADDED(BLX__FORMAT_FITNESS)},

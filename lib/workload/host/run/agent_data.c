@@ -75,6 +75,7 @@ void blx__agent_data_ask(struct blx__agent_data *data, enum blx__data_verb verb,
 			.path = data->asked.data.path,
 			.kind = blx__data_kind(&data->asked.data),
 			.stamp = data->asked.stamp,
+			.epoch = data->asked.epoch,
 			.is_accepted = data->asked.is_accepted &&
 				       (is_for_start || verb == BLX__DATA_SURVEY),
 			.has_run = verb == BLX__DATA_CLOSE ||

@@ -462,7 +462,9 @@ void blx__agent_report_units(struct blx__agent *agent, const struct blx__tree *t
 	}
 	report_fill(agent, tree, report);
 	blx__agent_list_report(agent, tree, report);
-	if (!is_stored(agent, report) || !blx__agent_list_is_stored(agent, report)) {
+	blx__agent_leftovers_report(agent, tree, report);
+	if (!is_stored(agent, report) || !blx__agent_list_is_stored(agent, report) ||
+		!blx__agent_leftovers_are_stored(agent, report)) {
 		report_write(agent, report, &key);
 	}
 }

@@ -83,8 +83,10 @@ static bool is_abandoned(struct blx__scene *scene, const char *name)
 {
 	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
 
-	return (node != NULL && node->gone) || blx__host_is_former(name) ||
-	       blx__scene_awaits_member(scene, name);
+	if (blx__host_is_former(name)) {
+		return scene->recovery.awaited == NULL;
+	}
+	return (node != NULL && node->gone) || blx__scene_awaits_member(scene, name);
 }
 
 /* Marks services as stopped that had their last place on such a node, once their fence has passed.

@@ -5,6 +5,7 @@
 #include "placement/place.h"
 #include "store/record/service/data_define.h"
 #include "store/record/service/explanation.h"
+#include "workload/leader/decide/place/newer_data.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -141,7 +142,33 @@ static bool is_quiet(const struct blx__scene *scene, const struct blx__scene_ser
 	return scene->mono_ns - service->waits_since < QUIET_NS;
 }
 
-bool blx__data_is_located(struct blx__scene *scene, const struct blx__scene_service *service,
+static bool explain_wait(struct blx__hand *hand, const struct blx__scene_service *service,
+	const struct blx__why *why)
+{
+	return (why->reason == BLX_REASON_NO_DATA || !is_quiet(hand->scene, service)) &&
+	       blx__service_explain(hand->service, why->reason, why->text);
+}
+
+static bool has_no_newer_data(struct blx__scene *scene, const struct blx__scene_service *service,
+	struct blx__moves *moves)
+{
+	struct blx__hand hand;
+	struct blx__why why;
+	bool waits;
+
+	if (!blx__hand_begin(&hand, scene, service->name)) {
+		return false;
+	}
+	waits = blx__data_is_newer(&hand, &why);
+	if (waits && explain_wait(&hand, service, &why) && moves != NULL) {
+		blx__hand_end(&hand, moves, NULL);
+	} else {
+		blx__hand_drop(&hand);
+	}
+	return !waits;
+}
+
+static bool has_first_copy(struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves)
 {
 	const blx_place_model *model = service->data_token != 0 ? blx__scene_model(scene) : NULL;
@@ -157,8 +184,7 @@ bool blx__data_is_located(struct blx__scene *scene, const struct blx__scene_serv
 	reports = collect_reports(model, &hand, service->data_token);
 	waits = explain_reports(&reports, &hand, &why);
 	if (waits) {
-		is_changed = (why.reason == BLX_REASON_NO_DATA || !is_quiet(scene, service)) &&
-			     blx__service_explain(hand.service, why.reason, why.text);
+		is_changed = explain_wait(&hand, service, &why);
 	} else {
 		is_changed = reports.candidates[0] != NULL;
 	}
@@ -173,6 +199,14 @@ bool blx__data_is_located(struct blx__scene *scene, const struct blx__scene_serv
 		blx__hand_drop(&hand);
 	}
 	return !waits && reports.candidates[0] == NULL;
+}
+
+bool blx__data_is_located(struct blx__scene *scene, const struct blx__scene_service *service,
+	struct blx__moves *moves)
+{
+	return (!blx__data_may_be_newer(scene, service) ||
+		       has_no_newer_data(scene, service, moves)) &&
+	       has_first_copy(scene, service, moves);
 }
 
 /* ---- a service that waits for its data ------------------------------------------- */

@@ -182,6 +182,10 @@ bool blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_servi
 		(!service->shared && !blx__scene_has_outlived(scene, service->stop_agreed))) {
 		return false;
 	}
+	/* A shared service may have become exclusive after the backup. A copy cannot. */
+	if (scene->recovery.awaited != NULL && service->copy_digest == 0) {
+		return false;
+	}
 	return service->seen_node[0] == '\0' || service->seen == BLX_SERVICE_STOPPED ||
 	       service->seen == BLX_SERVICE_FAILED ||
 	       blx__scene_is_fenced(scene, service, service->seen_node);

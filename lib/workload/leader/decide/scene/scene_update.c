@@ -5,6 +5,7 @@
 #include "store/record/cluster/failover_times.h"
 #include "workload/leader/decide/health.h"
 #include "workload/leader/decide/scene/queue.h"
+#include "workload/leader/decide/scene/recovery.h"
 #include "workload/leader/decide/scene/scene_entries.h"
 #include "store/record/cluster/recover.h"
 #include "store/record/cluster/settings.h"
@@ -98,6 +99,7 @@ int blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree, uint
 	scene->has_agents = scene->has_agents &&
 			    blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_FENCE_AGENTS;
 	if (rv == 0) {
+		blx__scene_recovery_update(scene);
 		blx__queue_refresh(scene);
 	}
 	return rv;

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What a former cluster has left on a host, and the source of a recovery may not know: units that
+ * still run, and data that was declared or accepted later. Each host of a recovered cluster reports
+ * both in its report on units (unit_report.h).
+ *
+ * A stamp is in a directory that only the record names. So blixard-helper also keeps a copy of each
+ * service's last stamp in a directory of the host, which outlasts the member's. Pure.
+ */
+#ifndef BLX_RECORD_LEFTOVERS_H
+#define BLX_RECORD_LEFTOVERS_H
+
+#include "store/record/service/unit_report.h"
+
+#define BLX__KEPT_STAMPS_DIR "/var/lib/blixard-stamps"
+#define BLX__KEPT_STAMP_SIZE 4096
+
+extern const struct blx__record blx__leftovers_record;
+
+/* Returns the first revision of a recovered cluster, which is above all revisions and tokens of its
+ * source. 0: the cluster was not recovered, or its version has no such reports. */
+uint64_t blx__recovery_revision(const struct blx__tree *tree);
+
+/* Reads the leftovers from a node's report. They are zeroed if it has none. BLX_ENOMEM. */
+int blx__leftovers_read(
+	const struct blx__tree *tree, const char *node, struct blx__leftovers *ret_leftovers);
+
+/* Returns whether the service has been given other data since its record was saved, by a stamp of
+ * another cluster. A declaration of "none" and an acceptance overrule the stamp. */
+bool blx__kept_stamp_is_newer(
+	const struct blx__kept_stamp *stamp, const struct blx__service *service);
+
+/* Returns the length; 0: out of memory. */
+size_t blx__kept_stamp_encode(
+	const struct blx__kept_stamp *stamp, char ret_text[BLX__KEPT_STAMP_SIZE]);
+
+/* BLX_EINVAL: the text is no kept stamp. BLX_ENOMEM. */
+int blx__kept_stamp_decode(const char *text, struct blx__kept_stamp *ret_stamp);
+
+#endif

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the hosts of a recovered cluster have reported (service/leftovers.h). Pure. */
+#ifndef BLX_PLAN_RECOVERY_H
+#define BLX_PLAN_RECOVERY_H
+
+#include "workload/leader/decide/scene/scene.h"
+
+/* Sets revision and awaited in scene->recovery. Call in each look, when the scene has its nodes. */
+void blx__scene_recovery_update(struct blx__scene *scene);
+
+/* Returns scene->recovery with all its fields. */
+const struct blx__scene_recovery *blx__scene_recovery(struct blx__scene *scene);
+
+/* Returns whether the node has a member that runs units, or is about to get one. */
+bool blx__scene_node_reports(const struct blx__scene *scene, const struct blx__scene_node *node);
+
+#endif
