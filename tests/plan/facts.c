@@ -259,6 +259,11 @@ static bool service_has(char **args)
 	return record_contains("services", args);
 }
 
+static bool service_lacks(char **args)
+{
+	return !service_has(args);
+}
+
 static bool node_has(char **args)
 {
 	return record_contains("nodes", args);
@@ -491,6 +496,7 @@ const struct fact facts[] = {
 	{"the VM * is *", vm_is_in_state},
 	{"the VM * has ...", vm_has},
 	{"the record of * has ...", service_has},
+	{"the record of * lacks ...", service_lacks},
 	{"the node record of * has ...", node_has},
 	{"the guest of * has booted * times", has_booted},
 	{"the migration is *", migration_is_in_state},

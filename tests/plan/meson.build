@@ -47,7 +47,7 @@ foreach name : [
     'namesake', 'namesake-data', 'namesake-failed', 'namesake-forged', 'namesake-maintenance',
     'namesake-upgraded', 'namesake-vm',
     'restored-hold', 'restored-hold-early', 'restored-hosts', 'restored-shared-data',
-    'restored-late-host', 'restored-newer-data', 'restored-vm',
+    'restored-late-host', 'restored-newer-data', 'restored-stop', 'restored-vm',
     'copies', 'copies-drain', 'copies-each-node', 'copies-failing', 'copies-maintenance', 'copies-ports', 'copies-units',
     'inputs', 'rollout', 'rollout-bad-host', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
     'rollout-after', 'rollout-scaled', 'rollout-missing', 'rollout-put-back',

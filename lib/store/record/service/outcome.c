@@ -175,7 +175,8 @@ void blx__service_judge(const struct blx__service *service, int wanted, bool has
 	} else if (wanted == BLX_SERVICE_RUNNING) {
 		service_judge_start(service, has_proof, ret_outcome);
 	} else if (blx__service_has_ended(service) && service->node[0] == '\0' &&
-		   service->state == BLX_SERVICE_STOPPED) {
+		   service->state == BLX_SERVICE_STOPPED &&
+		   service->waiver != BLX_WAIVER_UNTRACED) {
 		ret_outcome->result = BLX__RESULT_DONE;
 	}
 	ret_outcome->killed = ret_outcome->result == BLX__RESULT_DONE && service->killed;

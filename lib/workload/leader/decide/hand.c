@@ -13,6 +13,7 @@
 #include "store/record/cluster/recover.h"
 #include "store/record/table/replace.h"
 #include "workload/leader/decide/place/chain.h"
+#include "workload/leader/decide/scene/recovery.h"
 #include "store/record/service/outcome.h"
 #include "store/record/service/explanation.h"
 #include "store/record/rule/foreign_keys.h"
@@ -223,7 +224,8 @@ static void put_service(struct blx__hand *hand, const char *name, const struct b
 		blx__hand_note(hand, BLX_ENOMEM);
 		return;
 	}
-	if (hand->scene->has_outcomes) {
+	if (hand->scene->has_outcomes &&
+		!blx__scene_doubts_stop(hand->scene, service->wanted, service->shared)) {
 		blx__service_end_requests(service, false);
 	}
 	if (hand->scene->has_outcomes && blx__foreign_keys_block_host(service)) {
