@@ -151,6 +151,12 @@ struct blx__service_facts blx__service_facts_of(const struct blx__service *servi
 		.member = blx__service_member_of(service, blx__service_host(service)),
 		.lease_epoch = service->lease_epoch};
 
+	/* A host that is back closes the gate of a fenced service. A unit that stays runs on, but
+	 * loses its address. */
+	if (!facts.needs_lease && (service->shared || service->address[0] == '\0')) {
+		facts.lease_epoch = INT64_MAX;
+	}
+
 	if (!facts.is_wanted) {
 		facts.cause = cause_of_unwanted(service);
 	} else if (!blx__service_is_ready(service)) {
@@ -262,6 +268,9 @@ static enum blx__verdict_cause cause_of_reported(
 	if (service.needs_lease && (has_expired || is_fenced)) {
 		return BLX__BECAUSE_LEASE_EXPIRED;
 	}
+	if (is_fenced && service.cause == BLX__BECAUSE_READY) {
+		return BLX__BECAUSE_NODE_DOUBTED;
+	}
 	return node.condition == BLX__NODE_SOUND || node.condition == BLX__NODE_IGNORED
 		       ? service.cause
 		       : BLX__BECAUSE_NODE_DOUBTED;
@@ -362,6 +371,7 @@ static void append_node(char to[BLX_CAUSE_SIZE], enum blx__verdict_cause cause,
 {
 	static const char missing[] = "has no record in this replica";
 	static const char replaced[] = "now belongs to another member";
+	static const char fenced[] = "was fenced, and has not got the service's address back";
 	struct blx__node_facts facts = blx__node_facts_of(node);
 
 	if (node == NULL && cause == BLX__BECAUSE_NODE_DOUBTED) {
@@ -372,6 +382,8 @@ static void append_node(char to[BLX_CAUSE_SIZE], enum blx__verdict_cause cause,
 	} else if (facts.condition > BLX__NODE_SOUND) {
 		append_trouble(
 			to, cause == BLX__BECAUSE_LEASE_EXPIRED ? "; that node " : " ", node);
+	} else if (cause == BLX__BECAUSE_NODE_DOUBTED) {
+		append(to, " ", fenced, strlen(fenced));
 	}
 }
 
