@@ -269,6 +269,11 @@ static bool node_has(char **args)
 	return record_contains("nodes", args);
 }
 
+static bool node_lacks(char **args)
+{
+	return !node_has(args);
+}
+
 static bool has_booted(char **args)
 {
 	return cluster_boots(args[0]) == strtoul(args[1], NULL, 10);
@@ -498,6 +503,7 @@ const struct fact facts[] = {
 	{"the record of * has ...", service_has},
 	{"the record of * lacks ...", service_lacks},
 	{"the node record of * has ...", node_has},
+	{"the node record of * lacks ...", node_lacks},
 	{"the guest of * has booted * times", has_booted},
 	{"the migration is *", migration_is_in_state},
 	{"the migration of * succeeded", migration_succeeded},

@@ -9,6 +9,7 @@ when an operator stops old
 then old is Stopped within 3 s
 given tool is not installed on a
 given tool runs on b
+when the node record of a says labels {"disk":"old"} taints ["old"]
 when host a is cut off
 when host a is removed from the cluster
 
@@ -25,6 +26,7 @@ then web runs on b within 30 s
 then the record of web has "node_members":[{"node":"b","member":2}]
 then the node record of a has "member":9 within 5 s
 then the record of old has "seen_node":"a@former" within 2 s
+then the node record of a lacks "old"
 
 # A start prefers the name, and then the record has the new member.
 when an operator starts old

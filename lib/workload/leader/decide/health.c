@@ -88,6 +88,15 @@ bool blx__health_is_due(const struct blx__health_limits *limits,
 	return change_facts(limits, heard, &copy);
 }
 
+/* The record goes, unless another member takes the name first (decide/depart.c). That member must
+ * get the same in both cases. */
+static void forget_settings(struct blx__host *info)
+{
+	info->labels_count = 0;
+	info->taints_count = 0;
+	info->fixed_count = 0;
+}
+
 bool blx__health_change(const struct blx__health_limits *limits,
 	const struct blx__node_heard *heard, int64_t time_ns, struct blx__host *info)
 {
@@ -100,6 +109,9 @@ bool blx__health_change(const struct blx__health_limits *limits,
 	if (info->health != facts.health || info->status != facts.status ||
 		info->gone != facts.gone) {
 		info->timestamp = time_ns;
+	}
+	if (facts.gone && !info->gone) {
+		forget_settings(info);
 	}
 	info->gone = facts.gone;
 	info->health = facts.health;
