@@ -15,6 +15,7 @@
 #include "core/base/error.h"
 #include "member.h"
 #include "mutate.h"
+#include "systemd.h"
 
 /* Clocks change their rate, so no event is planned further ahead. */
 #define POLL_NS (20 * SIM_MS)
@@ -246,6 +247,13 @@ static uint64_t notes_scan(struct sim_manager *manager)
 	return next_ns;
 }
 
+/* PID 1 stops a bound unit that waits for its restart. Another may wait for ever, and systemd has
+ * removed its control group, by which the guard finds it. */
+static bool has_cgroup(const struct sim_unit *unit)
+{
+	return sim_unit_is_active(unit) && (unit->bound || !sim_systemd_awaits_restart(unit));
+}
+
 /* Ends when PID 1 has noticed the end of the lease, and has no gated unit left. */
 static void countdown_scan(struct sim_manager *manager)
 {
@@ -262,7 +270,7 @@ static void countdown_scan(struct sim_manager *manager)
 	for (i = 0; i < manager->copies->count; i++) {
 		struct sim_unit *unit = &manager->list[i];
 
-		if (!unit->written.exists || unit->written.stays || !sim_unit_is_active(unit)) {
+		if (!unit->written.exists || unit->written.stays || !has_cgroup(unit)) {
 			continue;
 		}
 		is_over = false;

@@ -469,6 +469,14 @@ void sim_systemd_set_off(struct sim_unit *unit)
 
 /* ---- the status ----------------------------------------------------------------- */
 
+bool sim_systemd_awaits_restart(const struct sim_unit *unit)
+{
+	const struct sim_service *service = sim_service_of(unit);
+
+	return service->state == SIM_SUB_AUTO_RESTART ||
+	       service->state == SIM_SUB_AUTO_RESTART_QUEUED;
+}
+
 const char *sim_systemd_substate(const struct sim_unit *unit)
 {
 	return states[sim_service_of(unit)->state].name;

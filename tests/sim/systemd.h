@@ -102,6 +102,7 @@ void sim_systemd_see_exit(struct sim_unit *unit, int code, int status);
 /* The unit is found running; it is down without a trace, as after a boot. */
 void sim_systemd_set_running(struct sim_unit *unit);
 void sim_systemd_set_off(struct sim_unit *unit);
+bool sim_systemd_awaits_restart(const struct sim_unit *unit);
 const char *sim_systemd_substate(const struct sim_unit *unit);
 /* Fills in what the driver reads of the unit, but for status->active. */
 void sim_systemd_describe(const struct sim_unit *unit, blx_unit_status *status);
