@@ -7,6 +7,7 @@
 #include "core/base/format.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/service/outcome.h"
+#include "systemd.h"
 
 /* Only a request that has left the list may lose its result. */
 static void judge_final(struct sim_cluster *cluster, const char *name,
@@ -47,7 +48,7 @@ void sim_outcomes_see(struct sim_outcomes *outcomes, struct sim_cluster *cluster
 	}
 	judge_final(cluster, name, &before->requests, &after->requests);
 	if (becomes_done(before, after, BLX_SERVICE_STOPPED) && !after->shared &&
-		sim_copies_owned(&cluster->copies, (unsigned)unit) > 0) {
+		sim_copies_outlive_stop(&cluster->copies, (unsigned)unit)) {
 		sim_fail(cluster->world, "outcomes: the stop of %s is done, but it runs", name);
 	}
 	/* A host that has booted since its report has forgotten the process. */

@@ -389,6 +389,11 @@ unsigned sim_copies_owned(const struct sim_copies *copies, unsigned number)
 	return count;
 }
 
+bool sim_copies_outlive_stop(const struct sim_copies *copies, unsigned number)
+{
+	return sim_copies_owned(copies, number) > written_off(copies, number);
+}
+
 void sim_unit_exit(struct sim_unit *unit)
 {
 	if (unit->active == BLX_UNIT_ACTIVE && unit->has_process) {

@@ -110,6 +110,8 @@ void sim_systemd_describe(const struct sim_unit *unit, blx_unit_status *status);
 /* ---- service_unit.c ---- */
 
 struct sim_service *sim_service_of(const struct sim_unit *unit);
+/* Returns whether a copy runs, beside shared ones on hosts that an operator has removed. */
+bool sim_copies_outlive_stop(const struct sim_copies *copies, unsigned number);
 void sim_copies_finish(struct sim_copies *copies);
 
 /* A job that no member asks for. It cancels the call that waits for a contrary job. */
