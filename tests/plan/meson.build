@@ -36,7 +36,7 @@ foreach name : [
     'failover', 'fence-time', 'sharded-fence-time',
     'move-data', 'move-data-aborted', 'move-data-crashes', 'move-data-drain', 'move-data-leases',
     'move-data-refused',
-    'stamp-local', 'stamp-shared', 'stamp-bound', 'stamp-faults', 'stamp-running',
+    'stamp-local', 'stamp-shared', 'stamp-bound', 'stamp-faults', 'stamp-refused', 'stamp-running',
     'failover-by-hand', 'failover-shared', 'health', 'incomplete-constraint',
     'first-start', 'first-start-changed', 'unit-changed', 'unit-missing', 'long-name', 'migration',
     'migration-aborted', 'migration-shared',

@@ -255,19 +255,6 @@ static bool awaits_node(const struct sim_datasets *all)
 	return false;
 }
 
-/* SIM_EXCUSE_UNKNOWN_DATA. The service was started without its data, which has the old cluster's
- * stamp. Its host refuses to stamp that, and the status says so only at the next start. */
-static bool runs_on_foreign_stamp(struct sim_dataset *set)
-{
-	const struct blx__service *service = &set->record;
-	unsigned runner = sim_dataset_runner(set);
-
-	return set->all->cluster->restored_ns != 0 && set->kind == BLX__DATA_SHARED &&
-	       sim_dataset_is_declared(set) && service->data_stamp.id == 0 &&
-	       service->restart <= service->restarted && runner < SIM_HOSTS_MAX &&
-	       sim_dataset_find(set, runner)->facts.file.id != 0;
-}
-
 static bool repair(struct blx__rng *rng, struct sim_dataset *set, struct sim_call *call)
 {
 	const struct blx__service *service = &set->record;
@@ -283,9 +270,9 @@ static bool repair(struct blx__rng *rng, struct sim_dataset *set, struct sim_cal
 			       service->reason == BLX_REASON_NO_DATA) &&
 		       declare_later(set, call);
 	}
-	if (runs_on_foreign_stamp(set)) {
-		set->may_need_operator = true;
-		return sim_call_on(call, SIM_SERVICE_RESTART, set->name);
+	if (service->seen == BLX_SERVICE_RUNNING && service->data_stamp.id == 0 &&
+		service->data_accepted[0] == '\0' && strstr(service->detail, "--accept") != NULL) {
+		return set_state(set, service->owner, BLX_DATA_ACCEPTED, call);
 	}
 	if (awaits_node(set->all)) {
 		return false;

@@ -25,6 +25,9 @@ void blx__data_wish_of(const struct blx__service *service, uint64_t created,
 		.lacks_cause = blx__service_means(service, service->owner, host) &&
 			       service->seen == BLX_SERVICE_FAILED &&
 			       blx__explanation_of_host(service).reason == BLX_REASON_NONE,
+		.runs_unexplained = blx__service_means(service, service->owner, host) &&
+				    service->seen == BLX_SERVICE_RUNNING &&
+				    blx__explanation_of_host(service).reason == BLX_REASON_NONE,
 		.is_allowed = blx__data_allows(service, host.name, NULL) &&
 			      !blx__service_has_namesake(service, host),
 		.is_accepted = blx__service_means(service, service->data_accepted, host),

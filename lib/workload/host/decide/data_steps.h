@@ -21,13 +21,14 @@ struct blx__data_wish {
 	int64_t epoch;
 	int64_t lease_epoch;
 	int64_t restart;
-	int64_t token;     /* blx__data_token() */
-	bool is_wanted;    /* to run, on whichever node */
-	bool is_owner;     /* this host is */
-	bool is_unstopped; /* this host had the service last, and has not reported its end */
-	bool lacks_cause;  /* it has failed on this host, and the record no longer says why */
-	bool is_allowed;   /* the record lets this host have the service */
-	bool is_accepted;  /* this host's directory is */
+	int64_t token;         /* blx__data_token() */
+	bool is_wanted;        /* to run, on whichever node */
+	bool is_owner;         /* this host is */
+	bool is_unstopped;     /* this host had the service last, and has not reported its end */
+	bool lacks_cause;      /* it has failed on this host, and the record no longer says why */
+	bool runs_unexplained; /* the record says that it runs here, and has no reason */
+	bool is_allowed;       /* the record lets this host have the service */
+	bool is_accepted;      /* this host's directory is */
 	bool is_own_stamp;
 	bool may_be_hidden; /* a part may have to come up before the directory can be seen */
 };

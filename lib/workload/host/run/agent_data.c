@@ -126,10 +126,19 @@ static bool has_stamp_due(const struct blx__agent_data *data)
 	       blx__data_fate_of(&data->written, &data->wish) == BLX__STAMP_IS_DUE;
 }
 
+/* The data was declared while the unit ran, on a directory that no start would get. Any other
+ * reason, such as a failed check, goes first. */
+static bool owes_refusal(const struct blx__agent_data *data)
+{
+	return data->unstamped[0] != '\0' && data->wish.runs_unexplained &&
+	       data->wish.stamp.id == 0 && !data->wish.is_accepted &&
+	       blx__data_kind(&data->wish.data) != BLX__DATA_NONE;
+}
+
 bool blx__agent_data_is_unreported(const struct blx__agent_entry *entry)
 {
 	return entry->data != NULL && entry->revision != 0 && !entry->agent->stands_down &&
-	       (has_stamp_due(entry->data) || entry->data->says_wait);
+	       (has_stamp_due(entry->data) || entry->data->says_wait || owes_refusal(entry->data));
 }
 
 void blx__agent_data_report(struct blx__agent_entry *entry, struct blx__service *service)
@@ -142,11 +151,16 @@ void blx__agent_data_report(struct blx__agent_entry *entry, struct blx__service 
 	}
 	if (has_stamp_due(data)) {
 		blx__data_record(&data->written, service);
-		if (data->written.is_for_start && data->has_said_wait &&
+		if ((data->written.is_for_start ? data->has_said_wait
+						: service->seen == BLX_SERVICE_RUNNING) &&
 			blx__explanation_of_host(service).reason == BLX_REASON_NO_DATA) {
-			/* The wait is over. */
+			/* The wait or the refusal is over. */
 			blx__explanation_set_host(service, BLX_REASON_NONE, "");
 		}
+	}
+	if (owes_refusal(data) && service->seen == BLX_SERVICE_RUNNING &&
+		blx__explanation_of_host(service).reason == BLX_REASON_NONE) {
+		blx__explanation_set_host(service, BLX_REASON_NO_DATA, data->unstamped);
 	}
 	if (data->says_wait && data->start_phase == BLX__DATA_CHECKING) {
 		(void)snprintf(text, sizeof text,

@@ -53,8 +53,10 @@ struct blx__agent_data {
 	void (*answered)(struct blx__agent_data *data);
 
 	struct blx__data_written written;
-	bool owes_stamp; /* the unit was started without one */
-	bool has_warned; /* that the running unit gets none */
+	bool owes_stamp;                 /* the unit was started without one */
+	bool has_warned;                 /* that the running unit gets none */
+	char unstamped[BLX__DETAIL_MAX]; /* why its directory is refused a first one; empty: it is
+					    not */
 	uint64_t stamp_again_ns;
 
 	struct blx__data_survey survey;

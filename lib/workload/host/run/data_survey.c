@@ -110,6 +110,9 @@ static void on_stamped(struct blx__agent_data *data)
 			data->entry->agent->node, data->entry->service, result->why);
 	}
 	data->has_warned = result->stamp.id == 0;
+	if (result->refusal != BLX__DATA_UNCHECKED) {
+		(void)snprintf(data->unstamped, sizeof data->unstamped, "%s", result->why);
+	}
 }
 
 static bool may_stamp(const struct blx__agent_data *data)

@@ -212,6 +212,7 @@ static void start_unit(struct blx__agent_data *data)
 	data->refusal = BLX__DATA_PASSES;
 	data->refusals = 0;
 	data->is_open = true;
+	data->unstamped[0] = '\0';
 	if (data->plan != BLX__DATA_START_BIND) {
 		data->owes_stamp = data->plan == BLX__DATA_START_VERIFY;
 		data->stamp_again_ns = 0;
