@@ -74,6 +74,12 @@ static bool is_data_written(const struct sim_cluster *cluster)
 	return false;
 }
 
+/* "blixard recover" refuses the backup of a cluster in which nothing was ever written. */
+static bool is_empty(const struct sim_member *member)
+{
+	return blx__machine_revision(blx__node_machine(member->node)) == 0;
+}
+
 static void on_turn(struct sim_guest *guest, struct sim_member *member)
 {
 	struct sim_disaster *disaster = (struct sim_disaster *)guest;
@@ -87,7 +93,7 @@ static void on_turn(struct sim_guest *guest, struct sim_member *member)
 		sim_backup_file_encode(&disaster->file, &body);
 		sim_guest_ask(guest, disaster->source, BLX__OP_SNAP_PIECE, &body,
 			BLX__REQUEST_TIMEOUT_MS);
-	} else if (world_of(disaster)->now_ns < disaster->due_ns ||
+	} else if (world_of(disaster)->now_ns < disaster->due_ns || is_empty(member) ||
 		   (world_of(disaster)->now_ns < guest->cluster->plan->chaos_ns + PATIENCE_NS / 2 &&
 			   !is_data_written(guest->cluster) && sim_chance(&guest->rng, 985))) {
 		sim_guest_turn_after(guest, 100 * SIM_MS);
