@@ -25,7 +25,7 @@ ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 
   'doctor/findings_serving.c', 'doctor/reach.c', 'doctor/sources.c', 'doctor/unmet.c')
 ops_sources += files('discovery/dns_opts.c', 'discovery/endpoint_list.c', 'discovery/endpoints.c',
   'discovery/follow.c',
-  'discovery/render.c', 'discovery/targets.c', 'discovery/template.c')
+  'discovery/render.c', 'discovery/targets.c')
 ops_sources += files('discovery/dns_names.c', 'discovery/draft.c')
 ops_sources += files('doctor/findings_fitness.c')
 ops_sources += files('doctor/findings_dns.c', 'doctor/findings_job.c')

@@ -2,32 +2,31 @@
 /* The templates of "svc render". Only the service "app" exists, with two endpoints. */
 #include "targets.h"
 
-#include "ops/discovery/endpoints.h"
-#include "ops/discovery/template.h"
+#include "core/base/template.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define TEXT_MAX 1024
 
 static int resolve(void *data, const char *name, const char *port_name,
-	blx_endpoints **ret_endpoints, blx_error *error)
+	struct blx__template_range *range, blx_error *error)
 {
-	blx_endpoints *all;
-
 	FUZZ_ALWAYS(name[0] != '\0' && strlen(name) < 64 && strpbrk(name, "/\"") == NULL);
 	FUZZ_HOLDS(port_name == NULL || strpbrk(port_name, "abcdefghijklmnopqrstuvwxyz") != NULL);
 	if (strcmp(name, "app") != 0) {
 		return BLX_ENOENT;
 	}
-	all = calloc(1, sizeof *all);
-	if (all == NULL) {
-		return BLX_ENOMEM;
-	}
-	all->rows =
-		json_pack("[{s:s, s:i}, {s:s}]", "address", "fd00::1", "port", 80, "address", "a");
-	*ret_endpoints = all;
+	blx__template_repeat(
+		range, &(struct blx__template_endpoint){"", "", "", "fd00::1", "", 80});
+	blx__template_repeat(range, &(struct blx__template_endpoint){"", "", "", "a", "", 0});
 	return 0;
+}
+
+static void write_to(void *data, const char *text, size_t len)
+{
+	(void)fwrite(text, 1, len, data);
 }
 
 static void warn(void *data, const char *text)
@@ -38,7 +37,8 @@ static void warn(void *data, const char *text)
 static void run(const uint8_t *data, size_t len)
 {
 	char text[TEXT_MAX + 1] = "";
-	struct template template = {.text = text, .resolve = resolve, .warn = warn};
+	struct blx__template template = {
+		.text = text, .write = write_to, .resolve = resolve, .warn = warn};
 	blx_error error = BLX_ERROR_INIT;
 	blx_reader *reader = NULL;
 	char *result = NULL;
@@ -52,7 +52,8 @@ static void run(const uint8_t *data, size_t len)
 		int rv;
 
 		template.reader = reader;
-		rv = blx__template_fill(&template, to, &error);
+		template.data = to;
+		rv = blx__template_fill(&template, &error);
 		FUZZ_HOLDS(fflush(to) == 0);
 		FUZZ_HOLDS(rv == 0 || (rv == BLX_EINVAL && strncmp(error.message, "t:", 2) == 0));
 		FUZZ_HOLDS(strstr(text, "{{") != NULL || (rv == 0 && strcmp(result, text) == 0));

@@ -15,11 +15,7 @@
 #define STATUS_KEPT_MS 1000
 #define CHECK_MS       500 /* a replica that lags never confirms, so its check takes this long */
 #define PAGE_ENTRIES   128
-#define ADDRESS_LABEL  "service-address"
 #define DIGITS         "0123456789"
-
-/* Addresses end up in the configuration files of other programs. */
-#define HOST_CHARS DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.:_-"
 
 struct search {
 	struct resolver *resolver;
@@ -67,21 +63,6 @@ static json_t *object_of(const blx_record *record, const char *field)
 
 /* ---- nodes ---------------------------------------------------------------------- */
 
-const char *blx__host_split(const char *address, char ret_host[ENDPOINT_HOST_SIZE])
-{
-	const char *colon = strrchr(address, ':');
-	int brackets;
-
-	ret_host[0] = '\0';
-	if (colon == NULL || colon == address) {
-		return NULL;
-	}
-	brackets = address[0] == '[' && colon[-1] == ']';
-	(void)snprintf(ret_host, ENDPOINT_HOST_SIZE, "%.*s", (int)(colon - address) - 2 * brackets,
-		address + brackets);
-	return colon + 1;
-}
-
 void blx__resolver_finish(struct resolver *resolver)
 {
 	json_decref(resolver->status);
@@ -94,7 +75,7 @@ const char *blx__node_host(const char *name, const json_t *labels, const json_t 
 	const json_t *members = json_object_get(status, "members");
 
 	(void)snprintf(
-		ret_host, ENDPOINT_HOST_SIZE, "%s", blx__field_string(labels, ADDRESS_LABEL));
+		ret_host, ENDPOINT_HOST_SIZE, "%s", blx__field_string(labels, BLX__ADDRESS_LABEL));
 	for (size_t i = 0; ret_host[0] == '\0' && i < json_array_size(members); i++) {
 		const json_t *member = json_array_get(members, i);
 
@@ -102,7 +83,7 @@ const char *blx__node_host(const char *name, const json_t *labels, const json_t 
 			(void)blx__host_split(blx__field_string(member, "address"), ret_host);
 		}
 	}
-	return ret_host[strspn(ret_host, HOST_CHARS)] == '\0' ? ret_host : "";
+	return blx__is_plain_host(ret_host) ? ret_host : "";
 }
 
 static int status_refresh(struct search *search)
@@ -133,7 +114,7 @@ static int node_find(struct search *search, const char *name)
 	}
 	labels = object_of(node, "labels");
 	rv = labels != NULL ? 0 : fail_memory(search->error);
-	if (rv == 0 && blx__field_string(labels, ADDRESS_LABEL)[0] == '\0') {
+	if (rv == 0 && blx__field_string(labels, BLX__ADDRESS_LABEL)[0] == '\0') {
 		rv = status_refresh(search);
 	}
 	if (rv == 0 && json_object_set_new(search->addresses, name,

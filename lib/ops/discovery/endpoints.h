@@ -3,13 +3,12 @@
 #ifndef BLX_OPS_DISCOVERY_ENDPOINTS_H
 #define BLX_OPS_DISCOVERY_ENDPOINTS_H
 
+#include "core/base/endpoint_text.h"
+
 #include <blixard/discovery.h>
 #include <blixard/service.h>
 #include <jansson.h>
 #include <stdbool.h>
-
-#define ENDPOINT_HOST_SIZE 256
-#define ENDPOINT_TEXT_SIZE (ENDPOINT_HOST_SIZE + sizeof "[]:65535")
 
 struct blx_endpoints {
 	json_t *rows; /* owned; objects with the fields of blx_endpoint */
@@ -52,12 +51,6 @@ int blx__resolve_any(struct resolver *resolver, const char *name, const char *po
 
 /* i must be in range. */
 blx_endpoint blx__endpoint_at(const blx_endpoints *endpoints, size_t i);
-
-/* Returns "HOST:PORT" or "[IPv6]:PORT"; without a port only the address. */
-const char *blx__endpoint_text(const blx_endpoint *endpoint, char ret_text[ENDPOINT_TEXT_SIZE]);
-
-/* Splits "HOST:PORT" or "[IPv6]:PORT". Returns the port, which is borrowed; NULL: there is none. */
-const char *blx__host_split(const char *address, char ret_host[ENDPOINT_HOST_SIZE]);
 
 /* Returns the address of a node's services, from its labels or the members in the status. Empty: it
  * has no valid one. */

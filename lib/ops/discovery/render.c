@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Keeps a file in step with endpoints, and has its reader reload it. */
 #include "core/base/opts.h"
+#include "core/base/template.h"
 #include "ops/base/timeout.h"
 #include "ops/command/child_limit.h"
 #include "ops/discovery/draft.h"
 #include "ops/discovery/endpoints.h"
 #include "ops/discovery/follow.h"
-#include "ops/discovery/template.h"
 
 #include <errno.h>
 #include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -26,7 +27,8 @@ struct renderer {
 	blx_render_opts opts;
 	int stop_fd;
 	struct resolver resolver;
-	struct template template;
+	struct blx__template template;
+	FILE *to;         /* while the template is filled */
 	json_t *warned;   /* owned; the set of warnings of the last whole fill */
 	json_t *warnings; /* owned; the same of this fill */
 	bool is_reload_due;
@@ -53,16 +55,35 @@ static void warn(void *data, const char *text)
 	(void)json_object_set_new_nocheck(renderer->warnings, text, json_null());
 }
 
+static void write_to_file(void *data, const char *text, size_t len)
+{
+	(void)fwrite(text, 1, len, data);
+}
+
+static void write_content(void *data, const char *text, size_t len)
+{
+	write_to_file(((struct renderer *)data)->to, text, len);
+}
+
 static int resolve(void *data, const char *name, const char *port_name,
-	blx_endpoints **ret_endpoints, blx_error *error)
+	struct blx__template_range *range, blx_error *error)
 {
 	static const blx_read_opts local = BLX_READ_OPTS_INIT;
 	struct renderer *renderer = data;
-	int rv = blx__resolve(&renderer->resolver, name, port_name, &local, ret_endpoints, error);
+	blx_endpoints *all = NULL;
+	int rv = blx__resolve(&renderer->resolver, name, port_name, &local, &all, error);
 
 	if (renderer->resolver.staleness.is_stale) {
 		warn(renderer, "the member's replica is outdated, so the endpoints may be too");
 	}
+	for (size_t i = 0; i < blx_endpoints_count(all); i++) {
+		blx_endpoint one = blx__endpoint_at(all, i);
+
+		blx__template_repeat(
+			range, &(struct blx__template_endpoint){one.service, one.instance, one.node,
+				       one.address, one.port_name, one.port});
+	}
+	blx_endpoints_free(all);
 	return rv;
 }
 
@@ -92,7 +113,8 @@ static int content_fill(struct renderer *renderer, struct content *content, blx_
 
 	json_decref(renderer->warnings);
 	renderer->warnings = json_object();
-	rv = to != NULL ? blx__template_fill(&renderer->template, to, error) : 0;
+	renderer->to = to;
+	rv = to != NULL ? blx__template_fill(&renderer->template, error) : 0;
 	is_whole = to != NULL && !ferror(to);
 	is_whole = to != NULL && fclose(to) == 0 && is_whole;
 	if (rv == 0 && !is_whole) {
@@ -297,15 +319,9 @@ static int template_read(blx_reader *reader, char **ret_text, blx_error *error)
 {
 	size_t len;
 	FILE *to = open_memstream(ret_text, &len);
-	bool is_whole = to != NULL;
-	const char *line;
-	int rv = 0;
+	int rv = to != NULL ? blx__template_read(reader, write_to_file, to, error) : 0;
+	bool is_whole = to != NULL && !ferror(to);
 
-	while (is_whole && (rv = blx_reader_line(reader, &line, NULL, error)) == 0 &&
-		line != NULL) {
-		is_whole = fwrite(line, 1, strlen(line), to) == strlen(line) &&
-			   fwrite("\n", 1, 1, to) == 1;
-	}
 	is_whole = to != NULL && fclose(to) == 0 && is_whole;
 	return rv != 0 || is_whole ? rv
 				   : blx__error_set(error, BLX_ENOMEM, "a template: out of memory");
@@ -338,7 +354,12 @@ int blx_endpoints_render(
 	rv = check_file(how, error);
 	rv = rv != 0 ? rv : blx_reader_load(how->template_file, TEMPLATE_MAX, &reader, error);
 	rv = rv != 0 ? rv : template_read(reader, &text, error);
-	renderer.template = (struct template){reader, text, resolve, warn, &renderer};
+	renderer.template = (struct blx__template){.reader = reader,
+		.text = text,
+		.write = write_content,
+		.resolve = resolve,
+		.warn = warn,
+		.data = &renderer};
 	if (rv == 0 && watches(&renderer)) {
 		renderer.is_reload_due = true;
 		rv = blx__endpoints_follow(client, NULL, stop_fd, render, &renderer, error);

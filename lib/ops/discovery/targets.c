@@ -2,22 +2,6 @@
 /* Endpoints as other programs spell them. */
 #include "ops/discovery/endpoints.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
-const char *blx__endpoint_text(const blx_endpoint *endpoint, char ret_text[ENDPOINT_TEXT_SIZE])
-{
-	bool is_ipv6 = strchr(endpoint->address, ':') != NULL;
-
-	if (endpoint->port == 0) {
-		return endpoint->address;
-	}
-	(void)snprintf(ret_text, ENDPOINT_TEXT_SIZE, "%s%s%s:%" PRIu32, is_ipv6 ? "[" : "",
-		endpoint->address, is_ipv6 ? "]" : "", endpoint->port);
-	return ret_text;
-}
-
 json_t *blx__endpoints_targets(const blx_endpoints *endpoints)
 {
 	json_t *groups = json_array();
@@ -26,9 +10,10 @@ json_t *blx__endpoints_targets(const blx_endpoints *endpoints)
 	for (size_t i = 0; i < blx_endpoints_count(endpoints); i++) {
 		blx_endpoint one = blx__endpoint_at(endpoints, i);
 		json_t *group = json_pack("{s:[s], s:{s:s, s:s, s:s, s:s}}", "targets",
-			blx__endpoint_text(&one, text), "labels", "__meta_blixard_service",
-			one.service, "__meta_blixard_instance", one.instance, "__meta_blixard_node",
-			one.node, "__meta_blixard_port_name", one.port_name);
+			blx__endpoint_text(one.address, one.port, text), "labels",
+			"__meta_blixard_service", one.service, "__meta_blixard_instance",
+			one.instance, "__meta_blixard_node", one.node, "__meta_blixard_port_name",
+			one.port_name);
 
 		if (endpoints->is_outdated) {
 			(void)json_object_set_new(json_object_get(group, "labels"),

@@ -3,18 +3,14 @@
 
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
+#include "core/base/endpoint_text.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define LETTERS "abcdefghijklmnopqrstuvwxyz"
-
 bool blx__port_name_ok(const char *name)
 {
-	size_t len = strspn(name, LETTERS "0123456789-");
-
-	return name[len] == '\0' && len < BLX__PORT_NAME_SIZE && strpbrk(name, LETTERS) != NULL &&
-	       name[0] != '-' && name[len - 1] != '-' && strstr(name, "--") == NULL;
+	return blx__is_port_name(name);
 }
 
 static int by_name(const void *a, const void *b)

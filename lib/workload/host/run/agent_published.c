@@ -2,14 +2,13 @@
 /* The address that discovery gives out for this node: blixard/discovery.h. */
 #include "workload/host/run/agent_impl.h"
 
+#include "core/base/endpoint_text.h"
 #include "core/base/mem.h"
 #include "store/kv/path.h"
 #include "store/record/table/fields.h"
 
 #include <stdio.h>
 #include <string.h>
-
-#define ADDRESS_LABEL "service-address"
 
 static void take_member_host(struct blx__agent *agent)
 {
@@ -34,7 +33,7 @@ static bool take_label(struct blx__agent *agent, const struct blx__item *item)
 		return false;
 	}
 	for (size_t i = 0; i < node->labels_count; i++) {
-		if (strcmp(node->labels[i].key, ADDRESS_LABEL) == 0 &&
+		if (strcmp(node->labels[i].key, BLX__ADDRESS_LABEL) == 0 &&
 			node->labels[i].value[0] != '\0') {
 			memcpy(agent->published, node->labels[i].value,
 				sizeof node->labels[i].value);

@@ -1,31 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "ops/discovery/endpoints.h"
-#include "ops/discovery/template.h"
+#include "core/base/template.h"
 
 #include "support/test.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-static const char rows[] =
-	"[{\"service\":\"app\",\"instance\":\"app.1\",\"node\":\"n1\",\"address\":\"10.0.0.1\","
-	"\"port_name\":\"http\",\"port\":80},"
-	"{\"service\":\"app\",\"instance\":\"app.2\",\"node\":\"n2\",\"address\":\"fd00::2\","
-	"\"port_name\":\"http\",\"port\":81}]";
+static const struct blx__template_endpoint rows[] = {{"app", "app.1", "n1", "10.0.0.1", "http", 80},
+	{"app", "app.2", "n2", "fd00::2", "http", 81}};
 
 static int resolve(void *data, const char *name, const char *port_name,
-	blx_endpoints **ret_endpoints, blx_error *error)
+	struct blx__template_range *range, blx_error *error)
 {
-	bool has =
-		strcmp(name, "app") == 0 && (port_name == NULL || strcmp(port_name, "http") == 0);
-
 	if (strcmp(name, "unknown") == 0) {
 		(void)snprintf(error->message, sizeof error->message, "there is no such service");
 		return BLX_ENOENT;
 	}
-	*ret_endpoints = calloc(1, sizeof **ret_endpoints);
-	(*ret_endpoints)->rows = json_loads(has ? rows : "[]", 0, NULL);
+	if (strcmp(name, "app") == 0 && (port_name == NULL || strcmp(port_name, "http") == 0)) {
+		blx__template_repeat(range, &rows[0]);
+		blx__template_repeat(range, &rows[1]);
+	}
 	return 0;
+}
+
+static void write_to(void *data, const char *text, size_t len)
+{
+	cr_assert_eq(fwrite(text, 1, len, data), len);
 }
 
 static char warning[BLX_ERROR_MESSAGE_SIZE];
@@ -38,7 +39,8 @@ static void warn(void *data, const char *text)
 /* expected is the result, or a part of the message. */
 static void fill(const char *text, int code, const char *expected)
 {
-	struct template template = {.text = text, .resolve = resolve, .warn = warn};
+	struct blx__template template = {
+		.text = text, .write = write_to, .resolve = resolve, .warn = warn};
 	blx_error error = BLX_ERROR_INIT;
 	blx_reader *reader;
 	char *result;
@@ -47,8 +49,8 @@ static void fill(const char *text, int code, const char *expected)
 
 	cr_assert_eq(blx_reader_create("", 0, "t", &reader, NULL), 0);
 	template.reader = reader;
-	cr_assert_eq(
-		blx__template_fill(&template, to, &error), code, "%s: %s", text, error.message);
+	template.data = to;
+	cr_assert_eq(blx__template_fill(&template, &error), code, "%s: %s", text, error.message);
 	cr_assert_eq(fclose(to), 0);
 	if (code == 0) {
 		cr_assert_str_eq(result, expected);

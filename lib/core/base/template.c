@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "ops/discovery/template.h"
+#include "core/base/template.h"
 
+#include "core/base/assert.h"
+#include "core/base/endpoint_text.h"
 #include "core/base/error.h"
-#include "ops/discovery/endpoints.h"
 
-#include <blixard/parse.h>
 #include <blixard/record.h>
 #include <inttypes.h>
 #include <string.h>
@@ -31,7 +31,7 @@ enum kind {
 static const char *const words[] = {"range", "else", "end", "endpoint", "address", "port",
 	"port_name", "service", "instance", "node", NULL};
 
-static const blx_endpoint none = {sizeof none, "", "", "", "", "", 0};
+static const struct blx__template_endpoint none = {"", "", "", "", "", 0};
 
 struct tag {
 	enum kind kind;
@@ -43,11 +43,17 @@ struct tag {
 };
 
 struct filler {
-	const struct template *template;
+	const struct blx__template *template;
 	blx_error *error;
 };
 
-static size_t line_of(const struct template *template, const char *at)
+struct blx__template_range {
+	const struct filler *filler;
+	const char *block; /* which has passed its check */
+	size_t count;
+};
+
+static size_t line_of(const struct blx__template *template, const char *at)
 {
 	size_t line = 1;
 
@@ -57,12 +63,15 @@ static size_t line_of(const struct template *template, const char *at)
 	return line;
 }
 
-static void warn(const struct template *template, const char *at, const char *cause)
+static void warn(const struct blx__template *template, const char *at, const char *cause)
 {
 	blx_error warning = BLX_ERROR_INIT;
 
-	(void)blx_reader_fail(template->reader, line_of(template, at), cause, NULL, NULL, &warning);
-	template->warn(template->data, warning.message);
+	if (template->warn != NULL) {
+		(void)blx_reader_fail(
+			template->reader, line_of(template, at), cause, NULL, NULL, &warning);
+		template->warn(template->data, warning.message);
+	}
 }
 
 static int refuse(const struct filler *filler, const char *at, const char *cause, const char *word)
@@ -88,21 +97,6 @@ static bool has_quote(const char *word)
 	return false;
 }
 
-/* Has the parser of definitions judge the name. */
-static bool is_port_name(const char *name)
-{
-	char ports[TAG_SIZE + sizeof "=1"];
-	char *json = NULL;
-	int rv;
-
-	(void)snprintf(ports, sizeof ports, "%s=1", name);
-	rv = strpbrk(name, "=,{") == NULL
-		     ? blx_parse_field(BLX_RECORD_SERVICE, "ports", ports, &json, NULL, NULL)
-		     : BLX_EINVAL;
-	blx_free(json);
-	return rv != BLX_EINVAL;
-}
-
 /* Refuses a range that could never have an endpoint. */
 static int range_check(const struct filler *filler, const struct tag *range)
 {
@@ -123,7 +117,7 @@ static int range_check(const struct filler *filler, const struct tag *range)
 			"http=%.10s, "
 			"write {{range %s http}}",
 			port_name, range->name);
-	} else if (port_name != NULL && !is_port_name(port_name)) {
+	} else if (port_name != NULL && !blx__is_port_name(port_name)) {
 		(void)snprintf(cause, sizeof cause,
 			"no port can have the name \"%.40s\": a name has up to 15 of a-z, 0-9 and "
 			"inner "
@@ -135,14 +129,14 @@ static int range_check(const struct filler *filler, const struct tag *range)
 	return refuse(filler, range->begin, cause, NULL);
 }
 
-/* Leaves *ret_endpoints as it is if the name or the port is unknown. */
 static int range_resolve(
-	const struct filler *filler, const struct tag *range, blx_endpoints **ret_endpoints)
+	const struct filler *filler, const struct tag *range, struct blx__template_range *filled)
 {
-	const struct template *template = filler->template;
+	const struct blx__template *template = filler->template;
 	blx_error why = BLX_ERROR_INIT;
-	int rv = template->resolve(
-		template->data, range->name, range->port_name, ret_endpoints, &why);
+	int rv = template->resolve != NULL ? template->resolve(template->data, range->name,
+						     range->port_name, filled, &why)
+					   : 0;
 
 	if (rv == BLX_ENOENT) {
 		warn(template, range->begin, why.message);
@@ -233,11 +227,13 @@ static int tag_find(const struct filler *filler, const char *from, struct tag *t
 
 /* ---- filling -------------------------------------------------------------------- */
 
-static void tag_fill(const struct tag *tag, const blx_endpoint *one, FILE *to)
+static void tag_fill(const struct blx__template *template, const struct tag *tag,
+	const struct blx__template_endpoint *one)
 {
 	char text[ENDPOINT_TEXT_SIZE];
 	char port[16];
-	const char *const values[] = {[ENDPOINT] = blx__endpoint_text(one, text),
+	const char *const values[] = {
+		[ENDPOINT] = blx__endpoint_text(one->address, one->port, text),
 		[ADDRESS] = one->address,
 		[PORT] = port,
 		[PORT_NAME] = one->port_name,
@@ -247,22 +243,24 @@ static void tag_fill(const struct tag *tag, const blx_endpoint *one, FILE *to)
 		[QUOTE] = tag->name};
 
 	(void)snprintf(port, sizeof port, "%" PRIu32, one->port);
-	(void)fwrite(values[tag->kind], 1, strlen(values[tag->kind]), to);
+	template->write(template->data, values[tag->kind], strlen(values[tag->kind]));
 }
 
 /* Copies text up to the next range, else or end tag, or to its end, and sets tag to that. one NULL:
- * fields are an error. to NULL: the text is only checked. */
-static int block_fill(const struct filler *filler, const char *from, const blx_endpoint *one,
-	FILE *to, struct tag *tag)
+ * fields are an error. Without writes, the text is only checked. */
+static int block_fill(const struct filler *filler, const char *from,
+	const struct blx__template_endpoint *one, bool writes, struct tag *tag)
 {
+	const struct blx__template *template = filler->template;
+
 	for (;; from = tag->next) {
 		int rv = tag_find(filler, from, tag);
 
 		if (rv != 0) {
 			return rv;
 		}
-		if (to != NULL) {
-			(void)fwrite(from, 1, (size_t)(tag->begin - from), to);
+		if (writes) {
+			template->write(template->data, from, (size_t)(tag->begin - from));
 		}
 		if (tag->kind <= END || tag->kind == EOT) {
 			return 0;
@@ -272,46 +270,48 @@ static int block_fill(const struct filler *filler, const char *from, const blx_e
 				"a field must stand between {{range}} and its {{else}} or {{end}}",
 				NULL);
 		}
-		if (to != NULL) {
-			tag_fill(tag, one != NULL ? one : &none, to);
+		if (writes) {
+			tag_fill(template, tag, one != NULL ? one : &none);
 		}
 	}
 }
 
-/* Sets end to the end tag of the range. */
-static int range_fill(
-	const struct filler *filler, const struct tag *range, FILE *to, struct tag *end)
+void blx__template_repeat(
+	struct blx__template_range *range, const struct blx__template_endpoint *endpoint)
 {
-	blx_endpoints *all = NULL;
+	struct tag end;
+	int rv = block_fill(range->filler, range->block, endpoint, true, &end);
+
+	INVARIANT(rv == 0);
+	range->count++;
+}
+
+/* Sets end to the end tag of the range. */
+static int range_fill(const struct filler *filler, const struct tag *range, struct tag *end)
+{
+	struct blx__template_range filled = {.filler = filler, .block = range->next};
 	int rv = range_check(filler, range);
 
-	rv = rv != 0 ? rv : block_fill(filler, range->next, &none, NULL, end);
-	rv = rv != 0 ? rv : range_resolve(filler, range, &all);
-	for (size_t i = 0; rv == 0 && i < blx_endpoints_count(all); i++) {
-		blx_endpoint one = blx__endpoint_at(all, i);
-
-		rv = block_fill(filler, range->next, &one, to, end);
-	}
+	rv = rv != 0 ? rv : block_fill(filler, range->next, &none, false, end);
+	rv = rv != 0 ? rv : range_resolve(filler, range, &filled);
 	if (rv == 0 && end->kind == ELSE) {
-		rv = block_fill(
-			filler, end->next, NULL, blx_endpoints_count(all) == 0 ? to : NULL, end);
+		rv = block_fill(filler, end->next, NULL, filled.count == 0, end);
 	}
-	blx_endpoints_free(all);
 	return rv != 0 || end->kind == END
 		       ? rv
 		       : refuse(filler, range->begin,
 				 "this {{range}} lacks its {{end}}; ranges cannot be nested", NULL);
 }
 
-int blx__template_fill(const struct template *template, FILE *to, blx_error *error)
+int blx__template_fill(const struct blx__template *template, blx_error *error)
 {
 	struct filler filler = {.template = template, .error = error};
 	struct tag end = {.next = template->text};
 	struct tag tag;
 	int rv;
 
-	while ((rv = block_fill(&filler, end.next, NULL, to, &tag)) == 0 && tag.kind != EOT) {
-		rv = tag.kind == RANGE ? range_fill(&filler, &tag, to, &end)
+	while ((rv = block_fill(&filler, end.next, NULL, true, &tag)) == 0 && tag.kind != EOT) {
+		rv = tag.kind == RANGE ? range_fill(&filler, &tag, &end)
 				       : refuse(&filler, tag.begin,
 						 "{{else}} and {{end}} need a {{range}}", NULL);
 		if (rv != 0) {
@@ -321,6 +321,18 @@ int blx__template_fill(const struct template *template, FILE *to, blx_error *err
 	if (rv == 0 && end.next == template->text) {
 		warn(template, template->text,
 			"the template has no {{range}}, so the file gets no endpoints");
+	}
+	return rv;
+}
+
+int blx__template_read(blx_reader *reader, blx__template_write *write, void *data, blx_error *error)
+{
+	const char *line;
+	int rv;
+
+	while ((rv = blx_reader_line(reader, &line, NULL, error)) == 0 && line != NULL) {
+		write(data, line, strlen(line));
+		write(data, "\n", 1);
 	}
 	return rv;
 }
