@@ -170,6 +170,9 @@ static const char *remark_of(const struct ctx *ctx, const json_t *record)
 	if (is_unready(record) && status_has_text(record, "cause")) {
 		return ctx_format(ctx, "%s%s", status_text(record, "cause"), pending);
 	}
+	if (status_has_text(record, "reload_error")) {
+		return "its files are outdated";
+	}
 	if (is_pending) {
 		return "restart pending";
 	}

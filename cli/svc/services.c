@@ -230,6 +230,9 @@ static const char *assigned_ports_of(const struct ctx *ctx, const json_t *servic
 
 static const char *warning_of(const struct ctx *ctx, const json_t *service)
 {
+	if (status_has_text(service, "reload_error")) {
+		return ctx_fill(ctx, service, "it has its previous files: {reload_error}");
+	}
 	if (status_count(service, "unreachable_ports") > 0) {
 		return ctx_fill(ctx, service,
 			"it does not listen at the published address, so discovery omits: "

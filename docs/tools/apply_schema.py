@@ -68,7 +68,7 @@ REFINED: dict[str, Json] = {
     "service.colocation": string(),
     "service.env": {"propertyNames": {"pattern": "^[A-Za-z_][A-Za-z0-9_]*$"}},
     "service.secrets": {"additionalProperties": file_entry({}, "from")},
-    "service.files": {"additionalProperties": file_entry({"pattern": "^/:files/"}, "from")},
+    "service.files": {"additionalProperties": file_entry({"pattern": "^/:files/"}, "from", "template")},
     "service.file_options": {"additionalProperties": {"type": "string"}},
     "service.enforce": {"type": ["array", "string", "null"], "items": {"enum": ["cpu", "memory"]}},
     "job.calendar": string(),

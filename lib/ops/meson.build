@@ -54,7 +54,7 @@ ops_sources += files('apply/apply.c', 'apply/definition.c', 'apply/desired.c', '
   'apply/run_names.c', 'apply/run_ports.c', 'apply/shape.c', 'apply/slips.c', 'apply/slips_words.c',
   'apply/stored.c', 'apply/syntax.c',
   'apply/syntax_format.c', 'apply/names.c', 'apply/syntax_json.c')
-ops_sources += files('apply/file_entry.c')
+ops_sources += files('apply/file_entry.c', 'apply/run_templates.c')
 ops_sources += files('apply/effects.c', 'apply/files.c', 'apply/nodes.c', 'apply/on.c', 'apply/plan_files.c', 'apply/readiness.c',
   'apply/readiness_job.c', 'apply/readiness_rollout.c',
   'apply/misplaced.c', 'apply/run_act.c', 'apply/run_lists.c', 'apply/sources.c', 'apply/wait.c')

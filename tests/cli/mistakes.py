@@ -108,6 +108,21 @@ class Slips(WithMember):
                 self.assertEqual((problem["severity"], problem["line"]), ("error", line), problem)
                 self.assertIn(cause, problem["message"])
 
+    def test_a_mistake_in_a_template_is_an_error_before_anything_is_written(self):
+        user = ("services:\n  lb: {ports: {www: 80}, secrets: {pw: pw}, files: {up: {template: /:files/up, mode: 0444}}}\n"
+                "  app: {ports: {http: 80}}\n")
+        for template, cause in (("{{range app}}", "lacks its {{end}}"), ("{{port http}}", 'no port "http"'),
+                                ("{{value /:secrets/other}}", "have no"), ("{{value pw}}", "everybody")):
+            with self.subTest(template=template):
+                ran = self.blixard("apply", "-", code=2, stdin=f"{user}files:\n  up: |\n    a\n    {template}\n")
+                self.assertIn(":5: error: service lb: /:files/up:2: ", ran.err)
+                self.assertIn(cause, ran.err)
+        self.blixard("kv", "get", "/:files/up", code=4)
+        ran = self.blixard("apply", "-", stdin=user + "files: {up: {content: '{{range app htp}}{{port www}}{{end}}'}}")
+        self.assertIn('app has no port "htp"', ran.err)
+        self.assertIn("service lb", self.blixard("apply", "-", code=2, stdin="files: {up: {content: '{{'}}").err)
+        self.blixard("apply", "-", "--prune", stdin="{services: {}, files: {}}")
+
     def test_what_is_meant_gets_none(self):
         for text in MEANT:
             with self.subTest(text=text):

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster_impl.h"
 #include "ports.h"
+#include "files.h"
 
 #include "core/base/format.h"
 #include "lag.h"
@@ -195,12 +196,6 @@ static const struct blx__units_ops units_ops = {.call = op_call,
 	.hold = op_hold,
 	.found = op_found};
 
-static bool has_bad_file(const struct blx__unit_setup *setup)
-{
-	return setup != NULL && setup->inputs != NULL &&
-	       memmem(setup->inputs, setup->inputs_len, "crash", strlen("crash")) != NULL;
-}
-
 /* The program /crash fails at its start, and /hang never gets beyond it. */
 static int start(const struct host *host, struct unit *unit, const struct blx__unit_call *call)
 {
@@ -215,7 +210,7 @@ static int start(const struct host *host, struct unit *unit, const struct blx__u
 	}
 	unit->has_tap = strncmp(unit->name, "microvm@", strlen("microvm@")) == 0;
 	if (unit->fault == CLUSTER_STARTS_NOT || strcmp(program, "/crash") == 0 ||
-		has_bad_file(call->setup) ||
+		files_crash(call->setup) ||
 		(program[0] != '\0' && strcmp(program, host->lacked_program) == 0 &&
 			(unit->status.active != BLX_UNIT_ACTIVE ||
 				call->verb == BLX_UNIT_RESTART))) {
@@ -270,10 +265,13 @@ static void perform(const struct host *host, struct unit *unit, struct blx__unit
 	} else if (call->verb == BLX__UNIT_PREPARE) {
 		unit->has_parts_up = unit->is_held;
 		error.code = unit->is_held ? 0 : BLX_ESKIPPED;
+	} else if (call->verb == BLX__UNIT_UPDATE) {
+		files_update(unit, call->setup, &error);
 	} else if (call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART) {
 		unit->has_parts_up =
 			call->setup != NULL && blx__unit_parts_any(&call->setup->parts);
 		error.code = ports_check_start(unit, call, &error);
+		error.code = error.code != 0 ? error.code : files_start(unit, call, &error);
 		error.code = error.code != 0 ? error.code : start(host, unit, call);
 	} else if (unit->fault == CLUSTER_STOPS_NOT) {
 		error.code = BLX_ETIMEOUT;
@@ -568,6 +566,7 @@ void cluster_init(void)
 	fleet.agent_ops.pin = agent_pin;
 	fleet.agent_ops.shards = agent_shards;
 	fleet.agent_ops.is_confirmed = agent_is_confirmed;
+	files_serve_agents();
 	fleet.leader_ops.pin = leader_pin;
 	fleet.leader_ops.share = leader_share;
 	cluster_set_version();

@@ -15,7 +15,9 @@
 #define GROUPS    3
 
 /* Of a unit in one step. */
-#define CALLS_MAX 4
+#define CALLS_MAX  4
+
+#define FILES_SIZE 256
 
 struct unit {
 	char name[BLX_UNIT_NAME_SIZE];
@@ -41,6 +43,11 @@ struct unit {
 	uint16_t port; /* in the first variable BLIXARD_PORT_* of its process; 0: none */
 	char started_with[BLX__DETAIL_MAX]; /* program and stop timeout of its process */
 
+	/* files.c */
+	char files[FILES_SIZE];
+	unsigned updates;
+	unsigned refusals;
+
 	/* Of a VM. */
 	bool incoming; /* as the last hold with the unit says */
 	bool paused;   /* its process has no guest that runs */
@@ -65,6 +72,7 @@ struct host {
 	struct blx__image *old; /* owned; what its other replicas have; NULL: they are current */
 	bool is_system_old;     /* it has that of the system group instead */
 	bool has_doubts;
+	bool is_outdated; /* its member takes its replica for that */
 	bool lacks_carrier;
 	bool lacks_link;
 	uint64_t holder; /* of its last hold */

@@ -463,6 +463,11 @@ const struct fact facts[] = {
 	{"* has the arguments * on *", ports_has_args}, /* with commas between them */
 	{"all records have the ports of their processes", ports_are_published},
 	{"* keeps ...", inputs_are_kept},
+	{"* has on * the files ...", inputs_files_are},
+	{"* has on * * starts * updates and * refusals", inputs_counts_are},
+	{"each endpoint of * has a running *", inputs_endpoints_run},
+	{"the reload of * says ...", inputs_reload_says},
+	{"the reload of * is sound", inputs_reload_is_sound},
 	{"* has * records", has_records},
 	{"the last version of * is *", last_version_is},
 	{"version * of * is *", version_is},

@@ -158,3 +158,108 @@ bool inputs_are_kept(char **args)
 	}
 	return args[count + 1] == NULL;
 }
+
+/* ---- templates and reloads ------------------------------------------------------ */
+
+static const char *join(char **words, char ret_text[FILES_SIZE])
+{
+	size_t len = 0;
+
+	ret_text[0] = '\0';
+	for (size_t i = 0; words[i] != NULL && len < FILES_SIZE; i++) {
+		len += (size_t)snprintf(
+			ret_text + len, FILES_SIZE - len, "%s%s", i > 0 ? " " : "", words[i]);
+	}
+	return ret_text;
+}
+
+void inputs_put_template(char **args)
+{
+	char text[FILES_SIZE];
+
+	put(args[0], join(args + 1, text));
+}
+
+void inputs_outdate(char **args)
+{
+	known_host(args[0])->is_outdated = true;
+}
+
+void inputs_confirm(char **args)
+{
+	known_host(args[0])->is_outdated = false;
+}
+
+/* NULL: none runs there. */
+static const struct unit *running_unit(const struct host *host, const char *name)
+{
+	for (unsigned i = 0; i < host->count; i++) {
+		const struct unit *unit = &host->list[i];
+
+		if (strncmp(unit->name, name, strlen(name)) == 0 &&
+			unit->name[strlen(name)] == '.' && unit->status.active == BLX_UNIT_ACTIVE) {
+			return unit;
+		}
+	}
+	return NULL;
+}
+
+bool inputs_files_are(char **args)
+{
+	const struct unit *unit = running_unit(known_host(args[1]), args[0]);
+	char text[FILES_SIZE];
+	size_t len = strlen(join(args + 2, text));
+
+	return unit != NULL && strncmp(unit->files, text, len) == 0 &&
+	       unit->files[len + strspn(unit->files + len, " \n")] == '\0';
+}
+
+bool inputs_counts_are(char **args)
+{
+	const struct unit *unit = running_unit(known_host(args[1]), args[0]);
+
+	return unit != NULL && unit->boots == strtoul(args[2], NULL, 10) &&
+	       unit->updates == strtoul(args[3], NULL, 10) &&
+	       unit->refusals == strtoul(args[4], NULL, 10);
+}
+
+bool inputs_endpoints_run(char **args)
+{
+	bool do_run = true;
+
+	for (unsigned i = 0; i < world.count; i++) {
+		const struct unit *balancer = running_unit(&world.hosts[i], args[0]);
+
+		do_run = do_run && balancer != NULL && strstr(balancer->files, ":80") != NULL;
+		for (unsigned k = 0; do_run && k < world.count; k++) {
+			char endpoint[BLX_NAME_SIZE + sizeof " :80"];
+
+			(void)snprintf(
+				endpoint, sizeof endpoint, " %s:80", world.hosts[k].base.name);
+			do_run = strstr(balancer->files, endpoint) == NULL ||
+				 running_unit(&world.hosts[k], args[1]) != NULL;
+		}
+	}
+	return do_run;
+}
+
+bool inputs_reload_says(char **args)
+{
+	char path[TEXT_SIZE];
+	char text[FILES_SIZE];
+	const char *error;
+	json_t *record;
+	bool says;
+
+	(void)snprintf(path, sizeof path, "/:services/%s", args[0]);
+	record = cluster_get(path);
+	error = json_string_value(json_object_get(record, "reload_error"));
+	says = error != NULL && strstr(error, join(args + 1, text)) != NULL;
+	json_decref(record);
+	return says;
+}
+
+bool inputs_reload_is_sound(char **args)
+{
+	return !inputs_reload_says((char *[]){args[0], NULL});
+}

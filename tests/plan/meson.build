@@ -12,7 +12,7 @@ endforeach
 
 plan_cluster = static_library('blx-plan-cluster', files('cluster.c', 'copies.c', 'lag.c', 'oracle.c', 'regions.c',
     'ports.c',
-    'cluster_store.c', 'data_copies.c', 'data_dirs.c', '../support/fake_data.c'),
+    'cluster_store.c', 'data_copies.c', 'data_dirs.c', 'files.c', '../support/fake_data.c'),
   include_directories: [inc_public, inc_lib, inc_tests], dependencies: member_deps, build_by_default: false)
 plan_fleet = [fixtures['feed'], fixtures['fleet']]
 
@@ -49,7 +49,8 @@ foreach name : [
     'restored-hold', 'restored-hold-early', 'restored-hosts', 'restored-shared-data',
     'restored-late-host', 'restored-newer-data', 'restored-stop', 'restored-vm',
     'copies', 'copies-drain', 'copies-each-node', 'copies-failing', 'copies-maintenance', 'copies-ports', 'copies-units',
-    'inputs', 'rollout', 'rollout-bad-host', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
+    'inputs', 'rollout', 'templates', 'templates-service',
+    'rollout-bad-host', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
     'rollout-after', 'rollout-scaled', 'rollout-missing', 'rollout-put-back',
     'rollout-contents', 'rollout-quota', 'rollout-refused', 'rollout-rollback', 'rollout-secrets', 'rollout-upgraded',
     'carrier', 'carrier-after-rollback', 'carrier-flaps', 'failover-forgives', 'last-host',

@@ -67,7 +67,7 @@ CIRCLES = {
     frozenset("core/os/uv_env core/os/uv_work".split()):
         "one env: its loop, and its other threads",
     frozenset("workload/host/run/agent workload/host/run/agent_check workload/host/run/agent_do "
-              "workload/host/run/agent_fence "
+              "workload/host/run/agent_fence workload/host/run/agent_files "
               "workload/host/run/agent_index workload/host/run/agent_list workload/host/run/agent_migrate "
               "workload/host/run/agent_ports workload/host/run/agent_shards workload/host/run/driver_unit "
               "workload/host/run/agent_data workload/host/run/agent_data_copy workload/host/run/data_survey "
@@ -103,7 +103,7 @@ CIRCLES = {
               "systemd/units/unit_notice systemd/units/unit_outcome systemd/units/unit_release "
               "systemd/units/unit_remake systemd/units/unit_setup systemd/units/unit_stay systemd/units/unit_steps "
               "systemd/units/unit_lacks systemd/units/unit_needs systemd/units/unit_ping "
-              "systemd/units/unit_owners "
+              "systemd/units/unit_owners systemd/units/unit_update "
               "systemd/units/parts/gate systemd/units/parts/steps systemd/units/parts/watch "
               "systemd/units/unit_audit systemd/units/unit_note systemd/units/unit_remains "
               "systemd/units/unit_watch_gate systemd/units/unit_watch_report "

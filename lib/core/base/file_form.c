@@ -56,13 +56,17 @@ const char *blx__file_form_set_mode(struct blx__file_form *form, const char *mod
 
 static const char *option_take(struct blx__file_form *form, const char *option)
 {
+	if (strcmp(option, "template") == 0 && !form->is_template) {
+		form->is_template = true;
+		return NULL;
+	}
 	if (strncmp(option, "owner=", strlen("owner=")) == 0 && form->user[0] == '\0') {
 		return blx__file_form_set_owner(form, option + strlen("owner="));
 	}
 	if (strncmp(option, "mode=", strlen("mode=")) == 0 && form->mode == 0) {
 		return blx__file_form_set_mode(form, option + strlen("mode="));
 	}
-	return "the options are owner=USER[:GROUP] and mode=OCTAL, each at most once";
+	return "the options are template, owner=USER[:GROUP] and mode=OCTAL, each at most once";
 }
 
 const char *blx__file_form_parse(const char *text, struct blx__file_form *ret_form)
@@ -91,8 +95,20 @@ void blx__file_form_format(const struct blx__file_form *form, char ret_text[BLX_
 	if (form->mode != 0) {
 		(void)snprintf(mode, sizeof mode, ",mode=%04o", form->mode & MODE_BITS);
 	}
-	(void)snprintf(text, sizeof text, "%s%.32s%s%.32s%s",
-		form->user[0] != '\0' ? ",owner=" : "", form->user,
-		form->group[0] != '\0' ? ":" : "", form->group, mode);
+	(void)snprintf(text, sizeof text, "%s%s%.32s%s%.32s%s",
+		form->is_template ? ",template" : "", form->user[0] != '\0' ? ",owner=" : "",
+		form->user, form->group[0] != '\0' ? ":" : "", form->group, mode);
 	memcpy(ret_text, text + 1, BLX__FILE_FORM_SIZE);
+}
+
+/* The author of a template must not be able to show a secret to every user of the host. */
+const char *blx__file_form_refuses(
+	const struct blx__file_form *template, const struct blx__file_form *value, bool is_secret)
+{
+	if (value->is_template) {
+		return "a template cannot take another template, such as";
+	}
+	return is_secret && (template->mode & 0004) != 0 ? "the mode of this file lets everybody "
+							   "read it, so it cannot take the secret"
+							 : NULL;
 }

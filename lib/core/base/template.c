@@ -24,12 +24,18 @@ enum kind {
 	SERVICE,
 	INSTANCE,
 	NODE,
+	VALUE,
+	OWN_PORT,
 	QUOTE,
 	EOT
 };
 
-static const char *const words[] = {"range", "else", "end", "endpoint", "address", "port",
-	"port_name", "service", "instance", "node", NULL};
+#define WORDS                                                                                      \
+	"range", "else", "end", "endpoint", "address", "port", "port_name", "service", "instance", \
+		"node"
+
+static const char *const plain_words[] = {WORDS, NULL};
+static const char *const service_words[] = {WORDS, "value", NULL};
 
 static const struct blx__template_endpoint none = {"", "", "", "", "", 0};
 
@@ -38,7 +44,7 @@ struct tag {
 	const char *begin; /* where the text before it ends */
 	const char *next;  /* where the text after it begins */
 	char inside[TAG_SIZE];
-	const char *name; /* of a range, like port_name; the text of a quote */
+	const char *name; /* of a range, a value or a port; the text of a quote */
 	const char *port_name;
 };
 
@@ -52,6 +58,11 @@ struct blx__template_range {
 	const char *block; /* which has passed its check */
 	size_t count;
 };
+
+static const char *const *words_of(const struct blx__template *template)
+{
+	return template->insert_value != NULL ? service_words : plain_words;
+}
 
 static size_t line_of(const struct blx__template *template, const char *at)
 {
@@ -77,7 +88,7 @@ static void warn(const struct blx__template *template, const char *at, const cha
 static int refuse(const struct filler *filler, const char *at, const char *cause, const char *word)
 {
 	(void)blx_reader_fail(filler->template->reader, line_of(filler->template, at), cause, word,
-		word != NULL ? words : NULL, filler->error);
+		word != NULL ? words_of(filler->template) : NULL, filler->error);
 	return BLX_EINVAL;
 }
 
@@ -155,6 +166,7 @@ static int range_resolve(
 
 static int tag_parse(const struct filler *filler, struct tag *tag)
 {
+	const char *const *words = words_of(filler->template);
 	char *first = tag->inside + strspn(tag->inside, BLANKS);
 	char *quote = strrchr(first, '"');
 	char *rest = NULL;
@@ -179,9 +191,23 @@ static int tag_parse(const struct filler *filler, struct tag *tag)
 	if (tag->kind == RANGE && (tag->name == NULL || strtok_r(NULL, BLANKS, &rest) != NULL)) {
 		return refuse(filler, tag->begin, "a range must be {{range NAME [PORT]}}", NULL);
 	}
+	if (tag->kind == VALUE ||
+		(tag->kind == PORT && tag->name != NULL && filler->template->insert_port != NULL)) {
+		tag->kind = tag->kind == PORT ? OWN_PORT : VALUE;
+		return tag->name != NULL && tag->port_name == NULL && !has_quote(tag->name)
+			       ? 0
+			       : refuse(filler, tag->begin,
+					 "{{value NAME}} and {{port NAME}} take one name, without "
+					 "quotes",
+					 NULL);
+	}
 	return tag->kind == RANGE || tag->name == NULL
 		       ? 0
-		       : refuse(filler, tag->begin, "only {{range}} takes arguments", NULL);
+		       : refuse(filler, tag->begin,
+				 words == plain_words
+					 ? "only {{range}} takes arguments"
+					 : "only {{range}}, {{value}} and {{port}} take arguments",
+				 NULL);
 }
 
 /* Lets the tag take its whole line, if nothing else is there. */
@@ -246,6 +272,17 @@ static void tag_fill(const struct blx__template *template, const struct tag *tag
 	template->write(template->data, values[tag->kind], strlen(values[tag->kind]));
 }
 
+static int tag_insert(const struct filler *filler, const struct tag *tag, bool writes)
+{
+	const struct blx__template *template = filler->template;
+	const char *refusal = (tag->kind == VALUE ? template->insert_value : template->insert_port)(
+		template->data, tag->name, writes);
+
+	return refusal == NULL ? 0
+			       : blx_reader_fail(template->reader, line_of(template, tag->begin),
+					 refusal, tag->name, NULL, filler->error);
+}
+
 /* Copies text up to the next range, else or end tag, or to its end, and sets tag to that. one NULL:
  * fields are an error. Without writes, the text is only checked. */
 static int block_fill(const struct filler *filler, const char *from,
@@ -265,13 +302,17 @@ static int block_fill(const struct filler *filler, const char *from,
 		if (tag->kind <= END || tag->kind == EOT) {
 			return 0;
 		}
-		if (tag->kind != QUOTE && one == NULL) {
-			return refuse(filler, tag->begin,
+		if (tag->kind == VALUE || tag->kind == OWN_PORT) {
+			rv = tag_insert(filler, tag, writes);
+		} else if (tag->kind != QUOTE && one == NULL) {
+			rv = refuse(filler, tag->begin,
 				"a field must stand between {{range}} and its {{else}} or {{end}}",
 				NULL);
-		}
-		if (writes) {
+		} else if (writes) {
 			tag_fill(template, tag, one != NULL ? one : &none);
+		}
+		if (rv != 0) {
+			return rv;
 		}
 	}
 }
@@ -318,7 +359,7 @@ int blx__template_fill(const struct blx__template *template, blx_error *error)
 			break;
 		}
 	}
-	if (rv == 0 && end.next == template->text) {
+	if (rv == 0 && end.next == template->text && template->insert_value == NULL) {
 		warn(template, template->text,
 			"the template has no {{range}}, so the file gets no endpoints");
 	}

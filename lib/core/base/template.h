@@ -7,12 +7,15 @@
  *	{{endpoint}} {{address}} {{port}} {{port_name}} {{service}} {{instance}} {{node}}
  *	{{"TEXT"}}						for text such as {{
  *
+ * The files of a service also have {{value NAME}} and {{port NAME}}.
+ *
  * A line that has nothing but a range, else or end tag is left out. Allocates nothing. Pure.
  */
 #ifndef BLX_BASE_TEMPLATE_H
 #define BLX_BASE_TEMPLATE_H
 
 #include <blixard/text.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -25,6 +28,9 @@ struct blx__template_endpoint {
 	const char *port_name;
 	uint32_t port;
 };
+
+#define BLX__NO_SUCH_VALUE "the service's \"files\" and \"secrets\" have no"
+#define BLX__NO_SUCH_PORT  "the service has no port"
 
 /* A range that is being filled. */
 struct blx__template_range;
@@ -39,9 +45,13 @@ struct blx__template {
 	 * name or the port is unknown, so the range has no endpoints. NULL: no range has any. */
 	int (*resolve)(void *data, const char *name, const char *port_name,
 		struct blx__template_range *range, blx_error *error);
-	/* Gets the line and the cause of each such range. Also told if the text has no range. May
-	 * be NULL. */
+	/* Gets the line and the cause of each such range. Also told if a text that can have no
+	 * values has no range. May be NULL. */
 	void (*warn)(void *data, const char *text);
+	/* These check the name in such a tag, and write what it stands for. They return NULL, or
+	 * the words that precede the name in a refusal. Both NULL: there are no such tags. */
+	const char *(*insert_value)(void *data, const char *name, bool writes);
+	const char *(*insert_port)(void *data, const char *name, bool writes);
 	void *data;
 };
 

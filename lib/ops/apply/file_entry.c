@@ -20,12 +20,16 @@ static const char *key_read(struct file_entry *entry, struct blx__file_form *for
 	if (strcmp(key, "mode") == 0) {
 		return blx__file_form_set_mode(form, value);
 	}
-	if (strcmp(key, "from") == 0) {
-		entry->source = value;
-		return NULL;
+	if (strcmp(key, "from") != 0 && (strcmp(key, "template") != 0 || !is_file)) {
+		return is_file ? "unknown key; the keys are from, template, owner and mode"
+			       : "unknown key; the keys are from, owner and mode";
 	}
-	(void)is_file;
-	return "unknown key; the keys are from, owner and mode";
+	if (entry->source != NULL) {
+		return "it has one source: \"from\" for a plain file, or \"template\"";
+	}
+	entry->source = value;
+	form->is_template = strcmp(key, "template") == 0;
+	return NULL;
 }
 
 const char *blx__file_entry_read(
@@ -66,8 +70,8 @@ static json_t *entry_shown(json_t *source, const struct blx__file_form *form)
 	(void)snprintf(owner, sizeof owner, "%s%s%s", form->user, form->group[0] != '\0' ? ":" : "",
 		form->group);
 	(void)snprintf(mode, sizeof mode, "%04o", form->mode);
-	return json_pack("{s:O, s:s*, s:s*}", "from", source, "owner",
-		owner[0] != '\0' ? owner : NULL, "mode", form->mode != 0 ? mode : NULL);
+	return json_pack("{s:O, s:s*, s:s*}", form->is_template ? "template" : "from", source,
+		"owner", owner[0] != '\0' ? owner : NULL, "mode", form->mode != 0 ? mode : NULL);
 }
 
 static bool is_spelled_as_read(const char *options, struct blx__file_form *ret_form)

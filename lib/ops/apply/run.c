@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/apply/run.h"
 
+#include "ops/apply/run_templates.h"
 #include "core/base/error.h"
 #include "ops/base/json.h"
 
@@ -101,7 +102,7 @@ static int run_plan(struct run *run)
 		rv = run_find_uncounted(run);
 	}
 	if (rv != 0 || blx__plan_make(&run->plan, run->problems) == 0) {
-		return rv;
+		return rv != 0 ? rv : blx__run_check_templates(run);
 	}
 	if (run->problems->first.code != BLX_ENOMEM && run->client == NULL) {
 		run->has_result = true;

@@ -165,6 +165,9 @@ static const struct {
 		"Leave it running: a rollout replaces it when new copies work. If they fail, "
 		"correct "
 		"the definition, secret or file. See \"blixard deploy status NAME\"."},
+	[RELOAD] = {"reload",
+		"See \"blixard logs NAME\", and correct the template, secret or file. "
+		"The service runs on meanwhile."},
 	[NOT_READY] = {"not-ready", "See \"blixard logs NAME\". If the check is wrong, correct it: "
 				    "\"blixard svc set NAME --check CHECK\"."},
 	[CUT_OFF] = {"not-ready", "Repair that link: see \"ip link\" on its host, the cable and "

@@ -104,7 +104,10 @@ static void check_restart(struct exam *exam, const char *name, const json_t *ser
 
 void blx__findings_check_definition(struct exam *exam, const char *name, const json_t *service)
 {
-	if (json_is_true(json_object_get(service, "restart_pending"))) {
+	if (!is(service, "reload_error", "") && !is(service, "owner", "")) {
+		blx__exam_add(exam, WARNING, RELOAD, "the service %s has its previous files: %s",
+			name, blx__field_string(service, "reload_error"));
+	} else if (json_is_true(json_object_get(service, "restart_pending"))) {
 		check_restart(exam, name, service);
 	}
 	if (is(service, "reason", "UnitActive") && !is(service, "wanted", "Running")) {

@@ -33,7 +33,8 @@ struct fields {
 
 static const struct fields for_findings = {
 	.strings = {"state", "wanted", "node", "owner", "seen_node", "reason", "detail",
-		"readiness", "waiver", "migration", "colocation", "address", "failed_at"},
+		"readiness", "waiver", "migration", "colocation", "address", "failed_at",
+		"reload_error"},
 	.numbers = {"failures", "stop_agreed"},
 	.flags = {"shared", "vm", "withdrawn", "maintenance", "loopback_only"},
 	.lists = {"constraints", "left", "unreachable_ports"},

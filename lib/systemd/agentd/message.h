@@ -33,7 +33,7 @@
 /* A bit of the hello of blixard-agentd: it knows the inputs of a start. */
 #define BLX__AGENTD_INPUTS (UINT64_C(1) << 40)
 
-/* A bit of the hello of blixard-agentd: it knows the options of inputs. */
+/* A bit of the hello of blixard-agentd: it knows the options of inputs, and BLX__UNIT_UPDATE. */
 #define BLX__AGENTD_FILES (UINT64_C(1) << 33)
 
 /* A bit of the member's hello: it knows BLX__AGENTD_LACKING. */

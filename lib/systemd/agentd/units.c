@@ -442,9 +442,10 @@ static bool needs_files(const struct blx__unit_call *call)
 	const struct blx__unit_setup *setup = call->setup;
 	struct blx__delivery delivery;
 
-	return setup != NULL && setup->inputs != NULL &&
-	       blx__delivery_decode(setup->inputs, setup->inputs_len, &delivery) == 0 &&
-	       delivery.has_files;
+	return call->verb == BLX__UNIT_UPDATE ||
+	       (setup != NULL && setup->inputs != NULL &&
+		       blx__delivery_decode(setup->inputs, setup->inputs_len, &delivery) == 0 &&
+		       delivery.has_files);
 }
 
 static bool needs_parts(const struct blx__unit_call *call)

@@ -6,6 +6,8 @@
 #include "core/os/fd.h"
 #include "core/os/text_file.h"
 #include "core/os/tls/seal.h"
+#include "store/kv/slots.h"
+#include "store/record/input/delivery_parts.h"
 #include "store/record/input/file_options.h"
 #include "systemd/units/input_secret.h"
 
@@ -18,6 +20,12 @@
 
 #define FILES_DIR  "files"
 #define DRAFTS_DIR ".drafts" /* no unit or manager has such a name */
+
+/* No file of a unit has such a name. */
+#define SUM_FILE ".sum"
+
+/* Of all files. A template may name a secret many times. */
+#define BYTES_MAX (2 * BLX__DELIVERY_SOURCES_BYTES_MAX)
 
 void blx__files_dir_init(
 	struct blx__files_dir *dir, const char *run_dir, const char *manager, const char *unit)
@@ -51,6 +59,41 @@ static int fail_write(const char *path, int errnum, blx_error *error)
 		error, blx__code_of_errno(errnum), "write %.120s: %s", path, strerror(errnum));
 }
 
+/* Secrets count as they are encrypted. */
+static uint64_t sum_of(const struct blx__delivery *delivery)
+{
+	struct blx__reader inputs = delivery->inputs;
+	struct blx__input input;
+	uint64_t sum = 0;
+
+	while (blx__delivery_next(&inputs, &input)) {
+		const char *options = input.options != NULL ? input.options : "";
+		uint64_t parts[] = {sum, blx__shard_hash(input.name, strlen(input.name)),
+			blx__shard_hash(options, strlen(options)),
+			blx__shard_hash(input.data, input.len)};
+
+		sum = input.kind != BLX__INPUT_ENV ? blx__shard_hash(parts, sizeof parts) : sum;
+	}
+	return sum;
+}
+
+bool blx__files_dir_exists(const struct blx__files_dir *dir)
+{
+	return access(dir->path, F_OK) == 0;
+}
+
+bool blx__files_dir_has(const struct blx__files_dir *dir, const struct blx__delivery *delivery)
+{
+	int fd = blx__fd_open(dir->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0);
+	uint64_t sum = sum_of(delivery);
+	bool has = fd >= 0 && blx__file_is_at(fd, SUM_FILE, (const char *)&sum, sizeof sum);
+
+	if (fd >= 0) {
+		(void)close(fd);
+	}
+	return has;
+}
+
 /* ---- the draft ------------------------------------------------------------------ */
 
 /* Makes the directory above path with that mode, whatever the umask is. False: see errno. */
@@ -75,13 +118,33 @@ static int draft_open(const struct blx__files_dir *dir)
 
 struct draft {
 	const struct blx__files_dir *dir;
+	const struct blx__delivery *delivery;
 	int dir_fd;
-	int fd; /* of the file that is being written */
+	int fd;       /* of the file that is being written */
+	size_t bytes; /* of all files */
+	struct plain {
+		const char *name;
+		uint8_t *value; /* owned */
+		size_t len;
+	} secrets[BLX__SOURCES_MAX]; /* that were needed so far */
+	size_t secrets_count;
 	blx_error *error;
 };
 
+static int draft_create(struct draft *draft, const char *name)
+{
+	draft->fd = blx__fd_openat(
+		draft->dir_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
+	return draft->fd >= 0 ? 0 : fail_write(draft->dir->path, errno, draft->error);
+}
+
 static int draft_add(struct draft *draft, const uint8_t *bytes, size_t len)
 {
+	draft->bytes += len;
+	if (draft->bytes > BYTES_MAX) {
+		return blx__error_set(draft->error, BLX_ETOOBIG,
+			"its files have more than %zu bytes with their secrets", BYTES_MAX);
+	}
 	while (len > 0) {
 		ssize_t written = write(draft->fd, bytes, len);
 
@@ -96,16 +159,48 @@ static int draft_add(struct draft *draft, const uint8_t *bytes, size_t len)
 
 static int draft_add_secret(struct draft *draft, const struct blx__input *secret)
 {
-	uint8_t *value = NULL;
-	size_t len = 0;
-	int rv = blx__secret_dir_check(draft->dir_fd, draft->dir->path, draft->error);
+	struct plain *end = draft->secrets + draft->secrets_count;
+	struct plain *plain = draft->secrets;
+	int rv = 0;
 
-	rv = rv != 0 ? rv : blx__unit_input_decrypt(secret, &value, &len, draft->error);
-	if (rv == 0) {
-		rv = draft_add(draft, value, len);
-		blx__unsealed_free(value, len);
+	while (plain < end && plain->name != secret->name) {
+		plain++;
 	}
-	return rv;
+	if (plain == end) {
+		INVARIANT(draft->secrets_count < BLX__SOURCES_MAX);
+		plain->name = secret->name;
+		rv = blx__secret_dir_check(draft->dir_fd, draft->dir->path, draft->error);
+		rv = rv != 0 ? rv
+			     : blx__unit_input_decrypt(
+				       secret, &plain->value, &plain->len, draft->error);
+		draft->secrets_count += rv == 0;
+	}
+	return rv != 0 ? rv : draft_add(draft, plain->value, plain->len);
+}
+
+/* Inserts the secrets that input/render.h has left between NULs. */
+static int draft_add_template(struct draft *draft, const struct blx__input *template)
+{
+	const uint8_t *end = template->data + template->len;
+	const uint8_t *at = template->data;
+	const uint8_t *mark;
+	int rv = 0;
+
+	while (rv == 0 && (mark = memchr(at, '\0', (size_t)(end - at))) != NULL) {
+		const uint8_t *last = memchr(mark + 1, '\0', (size_t)(end - mark - 1));
+		struct blx__input secret;
+
+		if (last == NULL ||
+			!blx__delivery_find(draft->delivery, (const char *)mark + 1, &secret) ||
+			secret.kind != BLX__INPUT_SECRET) {
+			return blx__error_set(draft->error, BLX_EPROTO,
+				"the filled template %.64s is malformed", template->name);
+		}
+		rv = draft_add(draft, at, (size_t)(mark - at));
+		rv = rv != 0 ? rv : draft_add_secret(draft, &secret);
+		at = last + 1;
+	}
+	return rv != 0 ? rv : draft_add(draft, at, (size_t)(end - at));
 }
 
 /* The mode comes first, because this process may lack the right to change that of another's file.
@@ -114,18 +209,20 @@ static int draft_write(
 	struct draft *draft, const struct blx__input *input, struct blx__file_owner owner)
 {
 	struct blx__file_form form;
-	int rv;
+	int rv = draft_create(draft, input->name);
 
+	if (rv != 0) {
+		return rv;
+	}
 	if (blx__file_form_parse(input->options, &form) != NULL) {
 		IMPOSSIBLE("the decoder has checked the options");
 	}
-	draft->fd = blx__fd_openat(draft->dir_fd, input->name,
-		O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
-	if (draft->fd < 0) {
-		return fail_write(draft->dir->path, errno, draft->error);
+	if (input->kind == BLX__INPUT_SECRET) {
+		rv = draft_add_secret(draft, input);
+	} else {
+		rv = form.is_template ? draft_add_template(draft, input)
+				      : draft_add(draft, input->data, input->len);
 	}
-	rv = input->kind == BLX__INPUT_SECRET ? draft_add_secret(draft, input)
-					      : draft_add(draft, input->data, input->len);
 	if (rv == 0 && (fchmod(draft->fd, blx__file_form_mode(&form)) != 0 ||
 			       fchown(draft->fd, owner.uid, owner.gid) != 0)) {
 		rv = blx__error_set(draft->error, blx__code_of_errno(errno),
@@ -135,19 +232,36 @@ static int draft_write(
 	return rv;
 }
 
+static int draft_write_sum(struct draft *draft)
+{
+	uint64_t sum = sum_of(draft->delivery);
+	int rv = draft_create(draft, SUM_FILE);
+
+	if (rv == 0) {
+		rv = draft_add(draft, (const uint8_t *)&sum, sizeof sum);
+		(void)close(draft->fd);
+	}
+	return rv;
+}
+
 int blx__files_dir_draft(const struct blx__files_dir *dir, const struct blx__delivery *delivery,
 	const struct blx__file_owner *owners, blx_error *error)
 {
-	struct draft draft = {.dir = dir, .dir_fd = draft_open(dir), .error = error};
+	struct draft draft = {
+		.dir = dir, .delivery = delivery, .dir_fd = draft_open(dir), .error = error};
 	struct blx__reader inputs = delivery->inputs;
 	struct blx__input input;
-	int rv = 0;
+	int rv;
 
 	if (draft.dir_fd < 0) {
 		return fail_write(dir->path, errno, error);
 	}
+	rv = draft_write_sum(&draft);
 	while (rv == 0 && blx__delivery_next(&inputs, &input)) {
 		rv = input.options != NULL ? draft_write(&draft, &input, *owners++) : 0;
+	}
+	for (size_t i = 0; i < draft.secrets_count; i++) {
+		blx__unsealed_free(draft.secrets[i].value, draft.secrets[i].len);
 	}
 	(void)close(draft.dir_fd);
 	if (rv != 0) {

@@ -31,6 +31,11 @@ struct blx__file_owner {
 void blx__files_dir_init(
 	struct blx__files_dir *dir, const char *run_dir, const char *manager, const char *unit);
 
+bool blx__files_dir_exists(const struct blx__files_dir *dir);
+
+/* Returns whether the files in place were made from the same inputs. */
+bool blx__files_dir_has(const struct blx__files_dir *dir, const struct blx__delivery *delivery);
+
 /* Writes the draft. owners has an item for each input with options, in their order. After a failure
  * there is no draft. */
 int blx__files_dir_draft(const struct blx__files_dir *dir, const struct blx__delivery *delivery,

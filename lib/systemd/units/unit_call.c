@@ -21,6 +21,7 @@ static const char *verb_text(int verb)
 	       : verb == BLX__UNIT_PREPARE ? "start"
 	       : verb == BLX__UNIT_HALT    ? "stop"
 	       : verb == BLX__UNIT_TIDY    ? "clean up"
+	       : verb == BLX__UNIT_UPDATE  ? "update"
 					   : texts[verb];
 }
 
@@ -206,8 +207,13 @@ static bool acts_on(const struct blx__unit_call *call, const char *unit)
 	return call->verb != BLX__UNIT_CHECK && strcmp(call->unit, unit) == 0;
 }
 
-/* Makes room for the call. A stop cancels a start, and any call cancels a cleanup. In all other
- * cases a unit has one operation at a time. */
+static bool yields(const struct blx__unit_call *call)
+{
+	return call->verb == BLX__UNIT_TIDY || call->verb == BLX__UNIT_UPDATE;
+}
+
+/* Makes room for the call. A stop cancels a start, and any call cancels a cleanup or an update. In
+ * all other cases a unit has one operation at a time. */
 static bool makes_room(struct blx__unit_manager *manager, const struct blx__unit_call *call)
 {
 	bool stops = call->verb == BLX_UNIT_STOP || call->verb == BLX_UNIT_KILL ||
@@ -221,7 +227,7 @@ static bool makes_room(struct blx__unit_manager *manager, const struct blx__unit
 		if (doing->call == call || !acts_on(doing->call, call->unit)) {
 			continue;
 		}
-		if (doing->call->verb == BLX__UNIT_TIDY) {
+		if (yields(doing->call)) {
 			blx__doing_fail(doing, BLX_ECANCELED, "canceled by another operation");
 			continue;
 		}
@@ -242,7 +248,7 @@ bool blx__unit_has_call(const struct blx__unit_manager *manager, const char *uni
 		const struct blx__unit_call *call =
 			blx__container_of(at, struct blx__doing, link)->call;
 
-		if (call->verb != BLX__UNIT_TIDY && acts_on(call, unit)) {
+		if (!yields(call) && acts_on(call, unit)) {
 			return true;
 		}
 	}
@@ -279,7 +285,7 @@ struct blx__doing *blx__unit_call_make(struct blx__unit_call *call)
 	struct blx__doing *doing;
 
 	PRE(call->verb >= BLX_UNIT_START);
-	PRE(call->verb <= BLX_UNIT_KILL ||
+	PRE(call->verb <= BLX_UNIT_KILL || call->verb == BLX__UNIT_UPDATE ||
 		(call->verb >= BLX__UNIT_RELEASE && call->verb <= BLX__UNIT_HALT));
 	PRE(call->verb != BLX__UNIT_PREPARE || (call->setup != NULL && call->setup->exclusive));
 	PRE(call->done != NULL); /* it is called much later */

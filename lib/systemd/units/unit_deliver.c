@@ -37,7 +37,7 @@ static bool has_credentials(const struct blx__delivery *delivery)
 	return false;
 }
 
-static int check_delivery(const struct blx__doing *doing, blx_error *error)
+int blx__doing_check_delivery(const struct blx__doing *doing, blx_error *error)
 {
 	const struct blx__unit_manager *manager = doing->manager;
 	const char *name = manager->name[0] != '\0' ? manager->name : manager->owner->manager;
@@ -131,7 +131,7 @@ static void deliver(struct blx__doing *doing)
 	if (!blx__doing_check_strings(doing)) {
 		return;
 	}
-	if (has_inputs(doing) && check_delivery(doing, &error) != 0) {
+	if (has_inputs(doing) && blx__doing_check_delivery(doing, &error) != 0) {
 		blx__doing_fail(doing, error.code, "%s", error.message);
 	} else if (doing->delivery.has_files) {
 		blx__doing_find_owners(doing, write_all);

@@ -166,6 +166,11 @@ static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 		blx__doing_fail(doing, BLX_ECONNECT, "the state of the unit cannot be read");
 		return;
 	}
+	if (doing->call->verb == BLX__UNIT_UPDATE &&
+		(status->active != BLX_UNIT_ACTIVE || status->job)) {
+		blx__doing_fail(doing, BLX_EBUSY, "it does not run, or systemd has a job for it");
+		return;
+	}
 	(void)snprintf(doing->files->user, sizeof doing->files->user, "%.*s",
 		BLX__USER_NAME_SIZE - 1, read->facts.exec.user);
 	search_begin(doing, read->facts.exec.is_user_dynamic);
@@ -216,7 +221,7 @@ void blx__doing_find_owners(struct blx__doing *doing, void (*next)(struct blx__d
 	}
 	if (files == NULL || (argv != NULL && files->argv == NULL)) {
 		blx__doing_fail(doing, BLX_ENOMEM, "out of memory");
-	} else if (argv != NULL) {
+	} else if (argv != NULL && doing->call->verb != BLX__UNIT_UPDATE) {
 		memcpy(files->user, doing->user, sizeof files->user);
 		search_begin(doing, false);
 	} else {

@@ -445,6 +445,10 @@ void blx__doing_step(struct blx__doing *doing)
 		blx__doing_tidy(doing);
 		return;
 	}
+	if (doing->call->verb == BLX__UNIT_UPDATE) {
+		blx__doing_update(doing);
+		return;
+	}
 	while (!has_step(doing->call->verb, doing->step)) {
 		doing->step++;
 	}

@@ -38,4 +38,14 @@ void blx__doing_find_owners(struct blx__doing *doing, void (*next)(struct blx__d
 /* Ends that search, and frees doing->files. */
 void blx__doing_files_drop(struct blx__doing *doing);
 
+/* ---- unit_deliver.c ---- */
+
+/* Checks that this host may give doing->delivery to the unit. */
+int blx__doing_check_delivery(const struct blx__doing *doing, blx_error *error);
+
+/* ---- unit_update.c ---- */
+
+/* The only step of BLX__UNIT_UPDATE. */
+void blx__doing_update(struct blx__doing *doing);
+
 #endif

@@ -131,8 +131,11 @@ static int add_copy(struct status *status, const blx_list_entry *entry)
 			(json_int_t)version_of(&status->record, copy->copy_digest), "state",
 			blx__record_name(BLX_RECORD_SERVICE, "state", copy->state), "ready",
 			is_ready, "withdrawn", !is_active, "failures", (json_int_t)copy->failures,
-			"detail", copy->detail, "verdict", blx__verdict_name(verdict), "cause",
-			cause, "left", left_of(copy)));
+			"detail",
+			is_ready && copy->reload_error[0] != '\0' ? copy->reload_error
+								  : copy->detail,
+			"verdict", blx__verdict_name(verdict), "cause", cause, "left",
+			left_of(copy)));
 }
 
 static void note_vip(struct status *status, const char *name)

@@ -15,14 +15,32 @@ cat >"$site/broker" <<-'END'
 	exec setpriv --reuid www-data --regid www-data --clear-groups sh -ec \
 		'[ "$(cat "$BLIXARD_FILES/passwd")" = hunter2 ]; exec sleep infinity'
 END
-chmod 755 "$site/broker"
+cat >"$site/serve" <<-'END'
+	#!/usr/bin/perl
+	use IO::Socket::INET;
+	my $listener = IO::Socket::INET->new(LocalPort => 8080, Listen => 16, ReuseAddr => 1) or die;
+	while (my $client = $listener->accept) {
+		1 while (<$client> // "\r\n") ne "\r\n";
+		print $client "HTTP/1.0 200 OK\r\n\r\n$ARGV[0]\n";
+	}
+END
+chmod 755 "$site/broker" "$site/serve"
 cat >"$site/site.yaml" <<-'END'
+	files:
+	  broker/bridge: {content: "{{value passwd}}{{range app}} {{endpoint}}{{end}}"}
 	services:
+	  app:
+	    command: [/srv/shared/serve, v1]
+	    copies: 3
+	    ports: {http: 8080}
+	    check: {tcp: http, every: 200ms}
+	    update: {healthy_for: 0, shutdown_delay: 3s}
 	  broker:
 	    wanted: running
 	    shared: true
 	    on: n1
 	    secrets: {passwd: {from: broker/passwd, owner: www-data, mode: 0440}}
+	    files: {bridge: {template: /:files/broker/bridge}}
 END
 
 touch "$dir/units.list"
@@ -50,6 +68,10 @@ expect 1 "Permission denied" host_in 1 runuser -u nobody -- cat $files/broker.se
 expect 1 "Permission denied" host_in 1 runuser -u www-data -- touch $files/broker.service/other
 blx dump >"$dir/dump.yaml"
 expect 0 "no changes" blx apply "$dir/dump.yaml"
+
+echo "-- a template has the secret, and the endpoints of discovery"
+has_bridge() { [ "$(host_in 1 cat $files/broker.service/bridge)" = "hunter2 $1" ]; }
+until_true 20 has_bridge "$(blx svc endpoints app -o json | jq -r '[.endpoints[] | "\(.address):\(.port)"] | join(" ")')"
 
 echo "-- a missing owner fails the restart before anything stops"
 pid=$(host_in 1 systemctl show -P MainPID broker)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/input/delivery.h"
 
+#include "store/record/input/delivery_parts.h"
 #include "store/record/input/file_options.h"
 #include "store/record/input/kept.h"
 #include "store/record/service/definition.h"
@@ -60,7 +61,7 @@ static void encode_string(struct blx__buf *buf, const char *text)
 	blx__put_bytes(buf, text, strlen(text) + 1);
 }
 
-static void encode_input(struct blx__buf *buf, const struct blx__input *input)
+void blx__delivery_encode_input(struct blx__buf *buf, const struct blx__input *input)
 {
 	blx__put_u8(buf, (uint8_t)(input->kind | (input->options != NULL ? HAS_OPTIONS : 0)));
 	encode_string(buf, input->name);
@@ -92,25 +93,26 @@ static void encode_ports(struct blx__buf *buf, const struct blx__service *servic
 		blx__port_variable(service->ports[i].name, variable);
 		(void)snprintf(number, sizeof number, "%u",
 			(unsigned)blx__service_port(service, service->ports[i].name));
-		encode_input(buf, &input);
+		blx__delivery_encode_input(buf, &input);
 	}
 }
 
-void blx__delivery_encode(
-	struct blx__buf *buf, const struct blx__service *service, const struct blx__tree *tree)
+void blx__delivery_encode_head(
+	struct blx__buf *buf, const struct blx__service *service, const char *problem)
 {
-	struct blx__kept_id id = blx__kept_id_of(service);
-	blx_error problem = BLX_ERROR_INIT;
-	char value[BLX__ENV_SIZE];
-
-	(void)blx__delivery_check(service, tree, &problem);
-	check_ports(service, &problem);
-	encode_string(buf, problem.message);
+	encode_string(buf, problem);
 	blx__put_u8(buf, blx__service_is_restart_pending(service));
 	blx__put_u64(buf, (uint64_t)blx__service_limit(service, "cpu"));
 	blx__put_u64(buf, (uint64_t)blx__service_limit(service, "memory"));
-	for (enum blx__input_kind kind = BLX__INPUT_ENV;
-		problem.code == 0 && kind <= BLX__INPUT_FILE; kind++) {
+}
+
+void blx__delivery_encode_inputs(
+	struct blx__buf *buf, const struct blx__service *service, const struct blx__tree *tree)
+{
+	struct blx__kept_id id = blx__kept_id_of(service);
+	char value[BLX__ENV_SIZE];
+
+	for (enum blx__input_kind kind = BLX__INPUT_ENV; kind <= BLX__INPUT_FILE; kind++) {
 		BLX__DICT_FOREACH (name, dict_of(service, kind)) {
 			const char *text = blx__dict_value(name);
 			const struct blx__item *item =
@@ -127,11 +129,24 @@ void blx__delivery_encode(
 				input.len = item->value_len;
 				input.options = blx__file_options_of(service, name);
 			}
-			encode_input(buf, &input);
+			blx__delivery_encode_input(buf, &input);
 		}
 	}
-	if (problem.code == 0 && blx__service_auto_ports(service) > 0) {
+	if (blx__service_auto_ports(service) > 0) {
 		encode_ports(buf, service);
+	}
+}
+
+void blx__delivery_encode(
+	struct blx__buf *buf, const struct blx__service *service, const struct blx__tree *tree)
+{
+	blx_error problem = BLX_ERROR_INIT;
+
+	(void)blx__delivery_check(service, tree, &problem);
+	check_ports(service, &problem);
+	blx__delivery_encode_head(buf, service, problem.message);
+	if (problem.code == 0) {
+		blx__delivery_encode_inputs(buf, service, tree);
 	}
 }
 
@@ -163,6 +178,19 @@ bool blx__delivery_next(struct blx__reader *inputs, struct blx__input *ret_input
 		(kind & HAS_OPTIONS) != 0 ? decode_string(inputs, BLX__FILE_FORM_SIZE) : NULL;
 	ret_input->data = blx__get_bytes(inputs, BLX__DELIVERY_SOURCES_BYTES_MAX, &ret_input->len);
 	return blx__reader_ok(inputs);
+}
+
+bool blx__delivery_find(
+	const struct blx__delivery *delivery, const char *name, struct blx__input *ret_input)
+{
+	struct blx__reader inputs = delivery->inputs;
+
+	while (blx__delivery_next(&inputs, ret_input)) {
+		if (ret_input->kind != BLX__INPUT_ENV && strcmp(ret_input->name, name) == 0) {
+			return true;
+		}
+	}
+	return false;
 }
 
 static bool are_options_valid(const struct blx__input *input)

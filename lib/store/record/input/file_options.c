@@ -26,8 +26,26 @@ static bool options_ok(const char *options)
 }
 
 const struct blx__dict_rule blx__rule_file_options = {{name_ok, "that of a secret or file"},
-	{options_ok, "like owner=USER[:GROUP],mode=0440, with a mode from 0400 to 0644 that lets "
+	{options_ok, "like template,owner=USER[:GROUP],mode=0440, with a mode from 0400 to 0644 "
+		     "that lets "
 		     "nobody execute, and only the owner write"}};
+
+static bool is_template(const char *options)
+{
+	struct blx__file_form form;
+
+	return blx__file_form_parse(options, &form) == NULL && form.is_template;
+}
+
+bool blx__service_has_templates(const struct blx__service *service)
+{
+	BLX__DICT_FOREACH (name, service->file_options) {
+		if (is_template(blx__dict_value(name))) {
+			return true;
+		}
+	}
+	return false;
+}
 
 const char *blx__file_options_of(const struct blx__service *service, const char *name)
 {
@@ -49,6 +67,12 @@ int blx__file_options_check(const char *name, const struct blx__service *service
 			return blx__error_set(error, BLX_EINVAL,
 				"service %.64s: file_options: it has no secret or file %.64s", name,
 				file);
+		}
+		if (is_template(blx__dict_value(file)) && find(service->secrets, file) != NULL) {
+			return blx__error_set(error, BLX_EINVAL,
+				"service %.64s: the secret %.64s cannot be a template; write "
+				"{{value %.64s}} in a file",
+				name, file, file);
 		}
 	}
 	return 0;

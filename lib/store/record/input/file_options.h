@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The secrets and files that a credential cannot serve. A credential is readable only by the user
- * that systemd starts the unit as. So a secret or file with an entry in "file_options"
- * (base/file_form.h) goes to a directory of the host instead, which the unit finds in the variable
- * BLIXARD_FILES. Pure.
+ * that systemd starts the unit as, and never changes. So a secret or file with an entry in
+ * "file_options" (base/file_form.h) goes to a directory of the host instead, which the unit finds
+ * in the variable BLIXARD_FILES. Pure.
  */
 #ifndef BLX_RECORD_FILE_OPTIONS_H
 #define BLX_RECORD_FILE_OPTIONS_H
@@ -21,6 +21,8 @@ static inline bool blx__service_has_files_dir(const struct blx__service *service
 {
 	return service->file_options[0] != '\0';
 }
+
+bool blx__service_has_templates(const struct blx__service *service);
 
 /* Returns the options of a secret or file, which may be empty. NULL: it is a credential. */
 const char *blx__file_options_of(const struct blx__service *service, const char *name);

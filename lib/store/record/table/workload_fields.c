@@ -253,6 +253,8 @@ static const struct blx__field service_fields[] = {
 		DEFINED("The reserved resources that systemd limits the unit to.")},
 	{COUNTER(SERVICE, inputs_digest), ADDED(BLX__FORMAT_INPUTS), HARMLESS},
 	{BOOL(SERVICE, inputs_changed), ADDED(BLX__FORMAT_INPUTS), HARMLESS},
+	{COUNTER(SERVICE, reload_failed), ADDED(BLX__FORMAT_FILE_OPTIONS), HARMLESS},
+	{TEXT(SERVICE, reload_error), ADDED(BLX__FORMAT_FILE_OPTIONS), HARMLESS},
 	{MS(SERVICE, stop_timeout, DAY_MS), HARMLESS,
 		DEFINED("The time to stop before it is killed. Default: 5s.")},
 	{FENCE_TIMEOUT(SERVICE)},

@@ -9,6 +9,7 @@
 #include "store/record/table/fields.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/service/unit_report.h"
+#include "workload/host/run/agent_files.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -57,6 +58,7 @@ static void entry_destroy(struct blx__agent_entry *entry)
 	entry->driver->end(entry);
 	blx__agent_check_end(entry);
 	blx__agent_ports_drop(entry);
+	blx__agent_files_drop(entry);
 	if (entry->watching) {
 		entry->agent->units->ops->unwatch(entry->agent->units, &entry->watch);
 	}
@@ -220,6 +222,7 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	choose_driver(entry, service);
 	blx__agent_data_take(entry, service, item->create_revision);
 	blx__agent_inputs_take(entry, service);
+	blx__agent_files_take(entry, service);
 	blx__agent_ports_take(entry, service);
 	blx__agent_assign_take(entry, service);
 	blx__agent_outcome_take(entry, service);

@@ -8,6 +8,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "workload/host/run/agent_data.h"
+#include "workload/host/run/agent_files.h"
 #include "workload/host/run/shutdown_delay.h"
 #include "workload/leader/decide/hand.h"
 #include "store/kv/path.h"
@@ -99,6 +100,7 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 		entry->started_with = blx__service_command_digest(call->service);
 		entry->inputs.started = call->sources_digest;
 		entry->inputs.is_known = true;
+		blx__agent_files_started(entry);
 	}
 	/* A program that has failed is the unit's, too. The next watch finds out if it is missing.
 	 */
@@ -188,7 +190,9 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		/* Or nothing would stop the unit when the lease expires. */
 		PRE(entry->agent->held);
 	}
-	*call = (struct blx__agent_call){.service = service,
+	*call = (struct blx__agent_call){.entry = entry,
+		.unit.verb = verb,
+		.service = service,
 		.epoch = service->epoch,
 		.was_up = blx__unit_is_up(&entry->status)};
 	call->argv = blx__agent_argv(entry, service, tree);
@@ -207,7 +211,8 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		.only_binds = step->action == BLX__DO_BIND && entry->driver == &blx__driver_data,
 		.parts = blx__unit_parts_of(service),
 		.remains = blx__service_is_job(service)};
-	if (call->argv == NULL || !blx__agent_inputs_prepare(call, tree)) {
+	if (call->argv == NULL || !blx__agent_inputs_prepare(call, tree) ||
+		!blx__agent_files_prepare(call, tree)) {
 		call_free(call);
 		return; /* the next look tries again */
 	}
@@ -330,6 +335,7 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	}
 	blx__agent_assign_report(entry, service);
 	blx__agent_inputs_report(entry, tree, service);
+	blx__agent_files_report(entry, service);
 	blx__agent_data_report(entry, service);
 	blx__agent_fence_report(entry, service);
 	blx__agent_outcome_report(entry, tree, step, service);
@@ -517,6 +523,7 @@ static bool is_report_due(const struct blx__agent_entry *entry, const struct blx
 		       (is_command_unreported(entry, tree) ||
 			       blx__agent_assign_is_unreported(entry) ||
 			       blx__agent_data_is_unreported(entry) ||
+			       blx__agent_files_are_unreported(entry) ||
 			       blx__agent_fence_is_unreported(entry) ||
 			       blx__agent_outcome_is_due(entry, tree) ||
 			       blx__agent_inputs_are_unreported(entry, tree)));
@@ -558,6 +565,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 	} else if (step.verb != 0) {
 		stop(entry, step.verb);
 	}
+	blx__agent_files_poll(entry, tree);
 	if (!is_former && is_report_due(entry, tree, &step) && entry->report == 0 &&
 		blx__agent_may_write(entry->agent)) {
 		report(entry, tree, &step);

@@ -6,7 +6,7 @@
 #include "core/base/mem.h"
 #include "workload/host/run/agent_impl.h"
 #include "store/kv/path.h"
-#include "store/record/input/delivery.h"
+#include "store/record/input/render.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/names.h"
 #include "store/record/table/words.h"
@@ -80,7 +80,7 @@ static bool lacks_source(const struct blx__agent_entry *entry, const struct blx_
 	blx_error error = BLX_ERROR_INIT;
 
 	if (service != NULL) {
-		(void)blx__delivery_check(service, tree, &error);
+		(void)blx__render_check(service, tree, &error);
 	}
 	(void)snprintf(ret_why, BLX__DETAIL_MAX, "%.255s", error.message);
 	return error.code != 0;

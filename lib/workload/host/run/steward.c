@@ -11,6 +11,7 @@
 #include "cluster/group/clone_v5.h"
 #include "cluster/group/group.h"
 #include "store/record/cluster/failover_times.h"
+#include "workload/host/run/steward_endpoints.h"
 #include "workload/host/run/workloads.h"
 #include "store/machine/shard/catalog.h"
 #include "store/machine/region/region.h"
@@ -129,6 +130,8 @@ static const struct blx__agent_ops ops = {
 	.wake = op_wake,
 	.shards = op_shards,
 	.is_confirmed = op_is_confirmed,
+	.is_current = blx__steward_is_current,
+	.address_of = blx__steward_address_of,
 };
 
 /* ---- applied changes ------------------------------------------------------------- */

@@ -61,6 +61,8 @@ void blx__hand_stamp(struct blx__hand *hand)
 	hand->service->started_with = 0;
 	hand->service->inputs_digest = 0;
 	hand->service->inputs_changed = 0;
+	hand->service->reload_failed = 0;
+	memset(hand->service->reload_error, 0, sizeof hand->service->reload_error);
 	if ((hand->service->command_count > 0 || blx__service_has_inputs(hand->service)) &&
 		blx__setting_of(hand->scene->tree, BLX__SETTING_VERSION) >=
 			BLX__FORMAT_HOST_REPORTS) {

@@ -11,7 +11,7 @@ Test(file_form, a_form_is_written_in_one_way)
 {
 	static const char *const cases[][2] = {{"", ""}, {"mode=440", "mode=0440"},
 		{"mode=0644,owner=www-data", "owner=www-data,mode=0644"},
-		{"owner=0:33", "owner=0:33"},
+		{"owner=0:33,template", "template,owner=0:33"},
 		{"owner=" LONGEST ":" LONGEST, "owner=" LONGEST ":" LONGEST}};
 	struct blx__file_form form;
 	char text[BLX__FILE_FORM_SIZE];

@@ -102,6 +102,8 @@ Test(template, mistakes_name_their_line_even_where_no_endpoint_reaches_them)
 	fill("{{end}}", BLX_EINVAL, "need a {{range}}");
 	fill("{{end x}}", BLX_EINVAL, "takes arguments");
 	fill("{{}}", BLX_EINVAL, "unknown tag");
+	fill("{{value a}}", BLX_EINVAL, "unknown tag");
+	fill("{{port http}}", BLX_EINVAL, "only {{range}} takes arguments");
 	fill("{{port\n}}", BLX_EINVAL, "lacks its }}");
 }
 

@@ -342,6 +342,14 @@ static void random_ports(struct blx__rng *rng, struct blx__port *to, size_t coun
 	}
 }
 
+static const char *dict_value(const struct blx__field *field)
+{
+	if (strcmp(field->name, "file_options") == 0) {
+		return "mode=0440";
+	}
+	return strcmp(field->name, "files") == 0 ? "/:files/x" : "x";
+}
+
 static void random_record(struct blx__rng *rng, const struct blx__record *record, char *to)
 {
 	size_t i;
@@ -364,10 +372,7 @@ static void random_record(struct blx__rng *rng, const struct blx__record *record
 			*(int *)(to + field->at) = (int)blx__rng_below(rng, (uint64_t)names);
 			break;
 		case BLX__FIELD_DICT:
-			(void)sprintf(to + field->at, "n%zu%c%s", count, '\0',
-				strcmp(field->name, "files") == 0          ? "/:files/x"
-				: strcmp(field->name, "file_options") == 0 ? "mode=0440"
-									   : "x");
+			(void)sprintf(to + field->at, "n%zu%c%s", count, '\0', dict_value(field));
 			break;
 		case BLX__FIELD_BOOL:
 			*(int *)(to + field->at) = (int)blx__rng_below(rng, 2);

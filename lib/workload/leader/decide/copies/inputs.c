@@ -14,7 +14,7 @@
 
 #include "core/base/assert.h"
 #include "store/record/deployment/binding.h"
-#include "store/record/input/delivery.h"
+#include "store/record/input/render.h"
 
 #include <stdio.h>
 
@@ -403,8 +403,7 @@ bool blx__rollout_lacks_inputs(const struct blx__copies *copies, struct blx__why
 {
 	blx_error error = BLX_ERROR_INIT;
 
-	if (blx__delivery_check(&copies->templates[BLX__TARGET], copies->scene->tree, &error) ==
-		0) {
+	if (blx__render_check(&copies->templates[BLX__TARGET], copies->scene->tree, &error) == 0) {
 		return false;
 	}
 	if (ret_why != NULL) {

@@ -1,0 +1,451 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/host/run/agent_files.h"
+
+#include "core/base/assert.h"
+#include "core/base/log_event.h"
+#include "core/base/mem.h"
+#include "store/record/input/delivery_parts.h"
+#include "store/record/input/file_options.h"
+#include "store/record/service/definition.h"
+#include "store/record/service/ports.h"
+#include "workload/host/decide/reload.h"
+#include "workload/host/run/agent_ranges.h"
+
+#include <stdio.h>
+
+#define UPDATE_TIMEOUT_MS 120000
+
+#define LOST_SOURCES                                                                               \
+	"its templates are not kept current, because its definition, a secret or a file has "      \
+	"changed since its start; restart it"
+
+/* A delivery whose templates are not filled. */
+struct sources {
+	struct blx__buf delivery; /* empty: none */
+	int64_t digest;
+	uint64_t ports; /* a digest of those in its variables */
+};
+
+/* As the fields reload_failed and reload_error. */
+struct failure {
+	int64_t digest;
+	char cause[BLX__DETAIL_MAX]; /* empty: none */
+};
+
+/* A call of the units. */
+struct update {
+	struct blx__agent *agent;
+	struct blx__agent_entry *entry; /* NULL: the result is of no interest any more */
+	struct blx__unit_call unit;
+	struct blx__unit_setup setup;
+	struct blx__buf inputs;
+	char service[BLX_NAME_SIZE];
+	char manager[BLX__MANAGER_SIZE];
+	char name[BLX_UNIT_NAME_SIZE];
+};
+
+struct blx__agent_files {
+	struct blx__reload state;
+	struct update *update;   /* in flight; NULL: none */
+	struct sources running;  /* of the unit; none also if it has no template */
+	struct sources starting; /* of the start in flight, likewise */
+	struct blx__agent_ranges ranges;
+	struct failure refresh; /* valid while state.failed_facts is set */
+	bool is_judged;         /* this process knows whether the files are current */
+	bool has_lost_sources;
+
+	/* By the record. */
+	bool has_templates;
+	uint64_t ports; /* a digest */
+	struct failure recorded;
+};
+
+static void sources_move(struct sources *to, struct sources *from)
+{
+	blx__buf_finish(&to->delivery);
+	*to = *from;
+	*from = (struct sources){.digest = 0};
+}
+
+static bool is_same_failure(const struct failure *a, const struct failure *b)
+{
+	return a->digest == b->digest &&
+	       blx__agent_cause_sum(a->cause) == blx__agent_cause_sum(b->cause);
+}
+
+static void service_free(struct blx__service *service)
+{
+	blx__free(service->extra);
+	blx__free(service);
+}
+
+/* ---- the record ----------------------------------------------------------------- */
+
+/* The unit has no process, or a new one. */
+static void reset(struct blx__agent_files *files)
+{
+	if (files->update != NULL) {
+		files->update->entry = NULL;
+	}
+	files->update = NULL;
+	files->state = (struct blx__reload){.sent = BLX__RELOAD_WAIT};
+	files->is_judged = true;
+	files->has_lost_sources = false;
+	sources_move(&files->running, &(struct sources){.digest = 0});
+}
+
+void blx__agent_files_drop(struct blx__agent_entry *entry)
+{
+	struct blx__agent_files *files = entry->inputs.files;
+
+	if (files != NULL) {
+		reset(files);
+		blx__buf_finish(&files->starting.delivery);
+		blx__agent_ranges_finish(&files->ranges, entry->agent);
+		blx__free(files);
+		entry->inputs.files = NULL;
+	}
+}
+
+static uint64_t ports_digest(const struct blx__service *service)
+{
+	uint64_t digest = 0;
+
+	for (size_t i = 0; i < service->ports_count; i++) {
+		digest = digest * UINT16_MAX + blx__service_port(service, service->ports[i].name);
+	}
+	return digest;
+}
+
+/* Without memory, the next start or record tries again. */
+void blx__agent_files_take(struct blx__agent_entry *entry, const struct blx__service *service)
+{
+	bool has_templates = blx__service_has_templates(service);
+	struct blx__agent_files *files;
+
+	if (!entry->wish.owned) {
+		blx__agent_files_drop(entry);
+	} else if (entry->inputs.files == NULL &&
+		   (has_templates || service->reload_error[0] != '\0')) {
+		entry->inputs.files = blx__calloc(1, sizeof *files);
+	}
+	files = entry->inputs.files;
+	if (files != NULL) {
+		files->has_templates = has_templates;
+		files->ports = ports_digest(service);
+		files->recorded.digest = service->reload_failed;
+		memcpy(files->recorded.cause, service->reload_error, sizeof files->recorded.cause);
+	}
+}
+
+static struct failure failure_of(const struct blx__agent_files *files)
+{
+	if (files->state.failed_facts != 0) {
+		return files->refresh;
+	}
+	return files->has_lost_sources ? (struct failure){.cause = LOST_SOURCES}
+				       : (struct failure){.digest = 0};
+}
+
+bool blx__agent_files_are_unreported(const struct blx__agent_entry *entry)
+{
+	const struct blx__agent_files *files = entry->inputs.files;
+	struct failure failure;
+
+	if (files == NULL || !files->is_judged) {
+		return false;
+	}
+	failure = failure_of(files);
+	return !is_same_failure(&failure, &files->recorded);
+}
+
+void blx__agent_files_report(const struct blx__agent_entry *entry, struct blx__service *service)
+{
+	if (blx__agent_files_are_unreported(entry)) {
+		struct failure failure = failure_of(entry->inputs.files);
+
+		service->reload_failed = failure.digest;
+		memcpy(service->reload_error, failure.cause, sizeof service->reload_error);
+	}
+}
+
+/* ---- a start -------------------------------------------------------------------- */
+
+/* Returns whether the record has the definition that the unit runs with. */
+static bool has_definition(const struct blx__agent_entry *entry)
+{
+	int64_t started = entry->started_with != 0 ? entry->started_with : entry->wish.started_with;
+
+	return started == 0 || started == entry->wish.command;
+}
+
+/* After a crash, the unit may start with the sources that it had. An operator's restart asks for
+ * those of the store. */
+static bool may_start_as_before(const struct blx__agent_entry *entry)
+{
+	const struct blx__agent_files *files = entry->inputs.files;
+
+	return files->running.delivery.len > 0 && files->running.ports == files->ports &&
+	       has_definition(entry) && entry->wish.restart <= entry->wish.restarted;
+}
+
+static void start_with(
+	struct blx__agent_call *call, const void *delivery, size_t len, int64_t digest)
+{
+	struct sources *starting = &call->entry->inputs.files->starting;
+
+	blx__buf_reset(&starting->delivery);
+	blx__buf_append(&starting->delivery, delivery, len);
+	starting->digest = call->sources_digest = digest;
+	starting->ports = call->entry->inputs.files->ports;
+}
+
+static void start_as_before(struct blx__agent_call *call)
+{
+	const struct sources *running = &call->entry->inputs.files->running;
+
+	start_with(call, running->delivery.data, running->delivery.len, running->digest);
+}
+
+static int start_fill(struct blx__agent_call *call, const struct blx__tree *tree,
+	struct blx__buf *to, blx_error *error)
+{
+	struct blx__agent_files *files = call->entry->inputs.files;
+
+	*error = (blx_error)BLX_ERROR_INIT;
+	blx__buf_reset(to);
+	return blx__buf_ok(&files->starting.delivery)
+		       ? blx__agent_ranges_fill(&files->ranges, call->entry->agent, tree,
+				 call->service, &files->starting.delivery, to, error)
+		       : BLX_ENOMEM;
+}
+
+bool blx__agent_files_prepare(struct blx__agent_call *call, const struct blx__tree *tree)
+{
+	struct blx__agent_entry *entry = call->entry;
+	bool only_binds = call->was_up && call->unit.verb == BLX_UNIT_START;
+	struct blx__buf filled = {.data = NULL};
+	blx_error error;
+	int rv;
+
+	if (!blx__service_has_templates(call->service)) {
+		return true;
+	}
+	blx__agent_files_take(entry, call->service);
+	if (entry->inputs.files == NULL) {
+		return false;
+	}
+	start_with(call, call->inputs, call->setup.inputs_len, call->sources_digest);
+	rv = start_fill(call, tree, &filled, &error);
+	if ((rv == BLX_EINVAL || rv == BLX_ETOOBIG) && may_start_as_before(entry)) {
+		start_as_before(call);
+		rv = start_fill(call, tree, &filled, &error);
+	}
+	if (rv != 0) {
+		blx__buf_reset(&filled);
+		blx__delivery_encode_head(&filled, call->service, error.message);
+	}
+	if (rv == BLX_ENOMEM || !blx__buf_ok(&filled) || (rv == BLX_EBUSY && !only_binds)) {
+		blx__buf_finish(&filled);
+		return false;
+	}
+	blx__free(call->inputs);
+	call->inputs = blx__buf_take(&filled, &call->setup.inputs_len);
+	call->setup.inputs = call->inputs;
+	return true;
+}
+
+void blx__agent_files_started(struct blx__agent_entry *entry)
+{
+	struct blx__agent_files *files = entry->inputs.files;
+
+	if (files == NULL) {
+		return;
+	}
+	reset(files);
+	if (blx__service_has_templates(entry->start.service)) {
+		sources_move(&files->running, &files->starting);
+	}
+}
+
+/* ---- an update ------------------------------------------------------------------ */
+
+static void conclude(struct blx__agent_entry *entry, const blx_error *error)
+{
+	struct blx__agent_files *files = entry->inputs.files;
+	struct blx__agent *agent = entry->agent;
+	struct failure before = failure_of(files);
+	struct failure failure = {.digest = files->running.digest};
+	enum blx__reload_outcome outcome =
+		blx__reload_end(&files->state, error->code, agent->ops->mono_ns(agent->data));
+
+	files->is_judged |= outcome != BLX__RELOAD_POSTPONED;
+	if (outcome != BLX__RELOAD_FAILED) {
+		return;
+	}
+	(void)snprintf(failure.cause, sizeof failure.cause, "%.*s", (int)sizeof failure.cause - 1,
+		error->message[0] != '\0' ? error->message : blx_strerror(error->code));
+	blx__text_cut_whole(failure.cause);
+	files->refresh = failure;
+	if (!is_same_failure(&before, &failure)) {
+		blx__log_event(BLX__LOGGED(UNIT_ERROR, agent->node, .service = entry->service,
+				       .code = error->code),
+			"%s: %s keeps its previous files: %s", agent->node, entry->service,
+			failure.cause);
+	}
+}
+
+static void update_free(struct update *update)
+{
+	if (update != NULL) {
+		blx__buf_finish(&update->inputs);
+		blx__free(update);
+	}
+}
+
+static void on_updated(struct blx__unit_call *unit, const blx_error *error)
+{
+	struct update *update = unit->data;
+	struct blx__agent *agent = update->agent;
+
+	INVARIANT(agent->under_way > 0);
+	agent->under_way--;
+	if (update->entry != NULL) {
+		update->entry->inputs.files->update = NULL;
+		conclude(update->entry, error);
+	}
+	update_free(update);
+	agent->ops->wake(agent->data);
+}
+
+/* Takes the update. */
+static void update_send(struct blx__agent_entry *entry, struct update *update)
+{
+	struct blx__agent *agent = entry->agent;
+
+	PRE(!agent->ending);
+
+	update->agent = agent;
+	update->entry = entry;
+	memcpy(update->service, entry->service, sizeof update->service);
+	memcpy(update->manager, entry->manager, sizeof update->manager);
+	memcpy(update->name, entry->unit, sizeof update->name);
+	update->setup.service = update->service;
+	update->setup.node = agent->node;
+	update->setup.epoch = (uint64_t)entry->wish.epoch;
+	update->setup.inputs = update->inputs.data;
+	update->setup.inputs_len = update->inputs.len;
+	update->unit = (struct blx__unit_call){.verb = BLX__UNIT_UPDATE,
+		.manager = update->manager,
+		.unit = update->name,
+		.setup = &update->setup,
+		.timeout_ms = UPDATE_TIMEOUT_MS,
+		.done = on_updated,
+		.data = update};
+	entry->inputs.files->update = update;
+	agent->under_way++;
+	agent->units->ops->call(agent->units, &update->unit);
+}
+
+/* Never 0. */
+static uint64_t facts_of(const struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	const struct blx__agent_files *files = entry->inputs.files;
+	uint64_t facts =
+		blx__agent_ranges_digest(&files->ranges, entry->agent, tree) + files->ports;
+
+	return facts != 0 ? facts : 1;
+}
+
+static void update_begin(struct blx__agent_entry *entry, const struct blx__tree *tree,
+	enum blx__reload_action action, struct blx__reload_view *view)
+{
+	struct blx__agent_files *files = entry->inputs.files;
+	struct blx__service *service = blx__agent_read(entry, tree);
+	struct update *update = service != NULL ? blx__calloc(1, sizeof *update) : NULL;
+	blx_error error = BLX_ERROR_INIT;
+	int rv = BLX_ENOMEM;
+
+	if (service == NULL) {
+		return; /* the record has changed */
+	}
+	if (update != NULL) {
+		rv = blx__agent_ranges_fill(&files->ranges, entry->agent, tree, service,
+			&files->running.delivery, &update->inputs, &error);
+	}
+	if (rv == 0) {
+		blx__agent_ranges_trim(&files->ranges, entry->agent);
+	}
+	view->facts = facts_of(entry, tree); /* the templates may have named further lists */
+	blx__reload_begin(&files->state, action, view);
+	if (rv == 0) {
+		update_send(entry, update);
+	} else {
+		update_free(update);
+		error.code = rv;
+		conclude(entry, &error);
+	}
+	service_free(service);
+}
+
+/* ---- a poll --------------------------------------------------------------------- */
+
+/* An earlier process has started the unit. The store may still have the same sources. */
+static void recall(struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	struct blx__agent_files *files = entry->inputs.files;
+	int64_t started = entry->inputs.is_known ? entry->inputs.started : entry->inputs.recorded;
+	struct sources sources = {
+		.digest = blx__agent_inputs_digest(entry, tree), .ports = files->ports};
+	struct blx__service *service;
+
+	files->has_lost_sources =
+		files->has_templates && (!has_definition(entry) || sources.digest == 0 ||
+						(started != 0 && started != sources.digest));
+	if (files->has_lost_sources || !files->has_templates) {
+		files->is_judged = true;
+		return;
+	}
+	service = blx__agent_read(entry, tree);
+	if (service != NULL) {
+		blx__delivery_encode(&sources.delivery, service, tree);
+		if (blx__buf_ok(&sources.delivery)) {
+			sources_move(&files->running, &sources);
+		}
+		blx__buf_finish(&sources.delivery);
+		service_free(service);
+	}
+}
+
+void blx__agent_files_poll(struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	struct blx__agent_files *files = entry->inputs.files;
+	const struct blx__agent_wish *wish = &entry->wish;
+	const struct blx__agent *agent = entry->agent;
+	struct blx__reload_view view;
+	enum blx__reload_action action;
+
+	if (files == NULL) {
+		return;
+	}
+	if (!blx__agent_wish_is_to_run(wish)) {
+		reset(files);
+		blx__agent_ranges_finish(&files->ranges, entry->agent);
+		return;
+	}
+	view = (struct blx__reload_view){.now_ns = agent->ops->mono_ns(agent->data),
+		.phase = entry->state.phase,
+		.is_wanted = !wish->is_suspended && !entry->start.busy && !entry->stop.busy &&
+			     !entry->has_former_unit && entry->refused.code == 0,
+		.is_current =
+			agent->ops->is_current == NULL || agent->ops->is_current(agent->data)};
+	if (files->running.delivery.len == 0 && view.phase == BLX__UNIT_IS_RUNNING &&
+		view.is_current) {
+		recall(entry, tree);
+	}
+	view.facts = files->running.delivery.len > 0 ? facts_of(entry, tree) : 0;
+	action = blx__reload_decide(&files->state, &view);
+	if (action != BLX__RELOAD_WAIT) {
+		update_begin(entry, tree, action, &view);
+	}
+}
