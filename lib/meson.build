@@ -108,7 +108,7 @@ member_library = {
 # archives, so that only what the others use is in it. A reference to a member fails to link.
 client_library = {
   'link_whole': [lib_placement, lib_api, lib_kit] + lib_workload_calls,
-  'objects': lib_units.extract_objects('allow_needs.c', 'allow_rules.c'),
+  'objects': lib_units.extract_objects('allow_needs.c', 'allow_rules.c', 'allow_user.c'),
   'link_with': [lib_client] + lib_deciders + [lib_watch, lib_machine, lib_request, lib_rpc, lib_os,
     lib_record, lib_store, lib_base],
   'dependencies': [dep_uv, dep_jansson, dep_openssl, dep_threads],

@@ -146,6 +146,14 @@ static void change_find_lines(const struct ctx *ctx, struct change *change)
 					"absolute, without \"//\", \".\" or \"..\"",
 					status_text(item, "service"), line));
 		}
+		if (status_has(item, "hidden_by")) {
+			quit(ctx,
+				fail_with(ctx, BLX_EINVAL,
+					"%s needs the line \"%s\", but an earlier line decides the "
+					"user: \"%s\"; add the user there, after a comma",
+					status_text(item, "service"), line,
+					status_text(item, "hidden_by")));
+		}
 		if (json_object_get(seen, line) == NULL) {
 			ctx_set(ctx, seen, line, json_true());
 			ctx_append_new(ctx, change->lines, json_string(line));
@@ -257,9 +265,9 @@ static void warn_of_root(const struct ctx *ctx, const json_t *lines)
 
 		if (strncmp(line, "command ", strlen("command ")) == 0 &&
 			!out_says(line, " user=")) {
-			hint(ctx,
-				"a service's command runs as root, unless you add user=NAME to its "
-				"line");
+			hint(ctx, "a service's command runs as root, unless its definition has a "
+				  "user, or "
+				  "you add user=NAME to its line");
 			return;
 		}
 	}

@@ -93,6 +93,7 @@ VERB(node_check_list, VERB_MEMBER)
 	bool is_good = json_is_true(json_object_get(root, "valid")) &&
 		       !(has_warnings && opt_flag(&ctx->args, OPT_STRICT));
 
+	(void)json_object_del(root, "rules");
 	root = out_json_add(root, "file", out_json_text(input_name(file)));
 	root = out_json_add(root, "node", out_json_or_null(services != NULL ? node : NULL));
 	return exit_unless(out_show(ctx, root, print_result), is_good);

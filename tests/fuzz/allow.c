@@ -2,7 +2,7 @@
 /* A host's list of allowed units: the bytes of the file. */
 #include "targets.h"
 
-#include "systemd/units/allow_rules.h"
+#include "systemd/units/allow_user.h"
 
 #include <string.h>
 
@@ -20,7 +20,9 @@ static bool is_cheap(const struct blx__allow_rules *rules)
 	bool is = rules->count <= 16;
 
 	for (size_t i = 0; is && i < rules->count; i++) {
-		is = strlen(rules->list[i].pattern) + strlen(rules->list[i].scope) <= 64;
+		is = strlen(rules->list[i].pattern) + strlen(rules->list[i].scope) +
+			     strlen(rules->list[i].user) <=
+		     64;
 	}
 	return is;
 }
@@ -33,9 +35,10 @@ static void check_rules(const struct blx__allow_rules *rules)
 	for (size_t i = 0; i < rules->count; i++) {
 		const struct blx__allow_rule *rule = &rules->list[i];
 
-		FUZZ_ALWAYS(rule->pattern[0] != '\0' && strlen(rule->user) < BLX__USER_NAME_SIZE);
+		FUZZ_ALWAYS(
+			rule->pattern[0] != '\0' && strcspn(rule->user, ",") < BLX__USER_NAME_SIZE);
 		FUZZ_ALWAYS(rule->user[0] == '\0' || rule->kind == BLX__ALLOW_COMMAND ||
-			    rule->kind == BLX__ALLOW_DATA);
+			    rule->kind == BLX__ALLOW_DATA || rule->kind >= BLX__ALLOW_PROGRAM);
 		FUZZ_ALWAYS(!rule->may_copy ||
 			    (rule->kind == BLX__ALLOW_DATA && rule->user[0] == '\0'));
 	}
@@ -59,6 +62,17 @@ static void check_rules(const struct blx__allow_rules *rules)
 	}
 }
 
+static void check_users(const struct blx__allow_rules *rules)
+{
+	for (size_t i = 0; i < rules->count; i++) {
+		const struct blx__allow_rule *hider = blx__allow_rules_find_hider(rules, i);
+
+		FUZZ_ALWAYS(hider == NULL || hider->line < rules->list[i].line);
+	}
+	FUZZ_ALWAYS(blx__allow_rules_grant(rules, BLX__ALLOW_PROGRAM, "a.service", "root") !=
+		    BLX__GRANT_PATTERN);
+}
+
 static void run(const uint8_t *data, size_t len)
 {
 	struct blx__allow_rules rules = {.count = 0};
@@ -68,6 +82,9 @@ static void run(const uint8_t *data, size_t len)
 	FUZZ_HOLDS(rv == (errors > 0 ? BLX_EINVAL : 0));
 	FUZZ_ALWAYS(rv == 0 || rules.count == 0);
 	check_rules(&rules);
+	if (is_cheap(&rules)) {
+		check_users(&rules);
+	}
 	blx__allow_rules_finish(&rules);
 }
 
@@ -82,6 +99,8 @@ static void seed(void)
 	fuzz_seed_text("data", "data /srv/*\ndata /srv/a drbd=r0 unit=a*\ndata /srv/\ndata srv\n");
 	fuzz_seed_text(
 		"copy", "data /srv/* copy=no\ndata /srv/a drbd=r0\ndata /srv/a copy=yes unit=a*\n");
+	fuzz_seed_text(
+		"users", "command /a\ncommand /* user=a,b\nprogram a* user=a-*,root\nexec *\n");
 	fuzz_seed_text("mistakes",
 		"credentials pw\ncommand sh\nuser root\naddress 10.*\nunit\n"
 		"env A units=a\nenv A unit=\nenv A b\ncommand /a user=-\nunit \"a\n");

@@ -4,6 +4,7 @@
 #include "core/os/trust.h"
 #include "store/kv/json.h"
 #include "systemd/units/allow_needs.h"
+#include "systemd/units/allow_user.h"
 
 #include <blixard/text.h>
 #include <stdio.h>
@@ -13,8 +14,9 @@
 
 struct check {
 	struct blx__allow_rules rules;
-	json_t *problems; /* borrowed from the result, like the next */
+	json_t *problems; /* borrowed from the result, like the next two */
 	json_t *forbidden;
+	json_t *lines;
 	bool is_valid;
 	bool has_failed; /* out of memory */
 };
@@ -55,10 +57,30 @@ static void check_owner(struct check *check, const char *path)
 	}
 }
 
+static void check_hidden(struct check *check, const char *name)
+{
+	char message[2 * BLX_ERROR_MESSAGE_SIZE];
+	char why[BLX_ERROR_MESSAGE_SIZE];
+
+	for (size_t i = 0; i < check->rules.count; i++) {
+		const struct blx__allow_rule *rule = &check->rules.list[i];
+		const struct blx__allow_rule *hider = blx__allow_rules_find_hider(&check->rules, i);
+
+		if (hider != NULL) {
+			blx__allow_hidden_explain(rule, hider, why, sizeof why);
+			(void)snprintf(message, sizeof message,
+				"%.160s:%zu: %s; write the user that you mean on line %zu", name,
+				rule->line, why, hider->line);
+			on_problem(check, rule->line, false, message);
+		}
+	}
+}
+
 static int check_text(struct check *check, const char *path, blx_error *error)
 {
 	blx_error why = BLX_ERROR_INIT;
 	blx_reader *reader = NULL;
+	const char *name = strcmp(path, "-") == 0 ? "standard input" : path;
 	const char *text = "";
 	size_t len = 0;
 	int rv = blx_reader_load(path, BLX__ALLOW_LEN_MAX - 1, &reader, &why);
@@ -67,9 +89,9 @@ static int check_text(struct check *check, const char *path, blx_error *error)
 	if (rv == BLX_EINVAL || rv == BLX_ETOOBIG) {
 		on_problem(check, 0, true, why.message);
 	} else if (rv == 0) {
-		rv = blx__allow_rules_parse(text, len,
-			strcmp(path, "-") == 0 ? "standard input" : path, on_problem, check,
-			&check->rules, &why);
+		rv = blx__allow_rules_parse(
+			text, len, name, on_problem, check, &check->rules, &why);
+		check_hidden(check, name);
 	}
 	if (rv == 0 && text[strspn(text, " \t\n")] == '\0') {
 		on_problem(check, 0, false,
@@ -95,7 +117,8 @@ static int check_all(struct check *check, const char *path, json_t *services, bl
 		return rv;
 	}
 	check_owner(check, path);
-	if (has_rules && blx__allow_needs_find(&check->rules, services, check->forbidden) != 0) {
+	if (has_rules && (blx__allow_needs_find(&check->rules, services, check->forbidden) != 0 ||
+				 blx__allow_rules_list(&check->rules, check->lines) != 0)) {
 		check->has_failed = true;
 	}
 	return 0;
@@ -104,9 +127,11 @@ static int check_all(struct check *check, const char *path, json_t *services, bl
 int blx__allow_check(const char *path, const char *services, char **ret_json, blx_error *error)
 {
 	json_t *records = blx__json_loads(services != NULL ? services : "{}", 0);
-	json_t *root = json_pack("{s:b, s:[], s:[]}", "valid", 1, "problems", "forbidden");
+	json_t *root =
+		json_pack("{s:b, s:[], s:[], s:[]}", "valid", 1, "problems", "forbidden", "rules");
 	struct check check = {.problems = json_object_get(root, "problems"),
 		.forbidden = json_object_get(root, "forbidden"),
+		.lines = json_object_get(root, "rules"),
 		.is_valid = true,
 		.has_failed = root == NULL};
 	char *text = NULL;

@@ -7,6 +7,8 @@
 #include "core/os/fd.h"
 #include "core/os/text_file.h"
 #include "core/os/trust.h"
+#include "systemd/units/allow_user.h"
+#include "systemd/units/unit.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -315,6 +317,23 @@ static void rules_format(const struct blx__allow_rules *rules, struct blx__buf *
 	}
 }
 
+static void rules_note_hidden(const struct blx__allow_rules *rules, struct blx__buf *buf)
+{
+	char text[BLX_ERROR_MESSAGE_SIZE];
+
+	for (size_t i = 0; i < rules->count; i++) {
+		const struct blx__allow_rule *hider = blx__allow_rules_find_hider(rules, i);
+
+		if (hider != NULL) {
+			blx__allow_hidden_explain(&rules->list[i], hider, text, sizeof text);
+			blx__buf_append(buf, BLX__LIST_HIDDEN, strlen(BLX__LIST_HIDDEN));
+			blx__buf_append(buf, text, strlen(text));
+			blx__buf_append(buf, "\n", 1);
+			return;
+		}
+	}
+}
+
 char *blx__allow_list_format(const struct blx__allow_list *list)
 {
 	struct blx__buf buf;
@@ -322,6 +341,9 @@ char *blx__allow_list_format(const struct blx__allow_list *list)
 	char *text;
 
 	blx__buf_init(&buf);
+	if (list->choice == BLX__LIST_FILE) { /* otherwise the file has other line numbers */
+		rules_note_hidden(&list->kept.rules, &buf);
+	}
 	if (list->choice == BLX__LIST_BOTH) {
 		rules_format(&list->file.rules, &buf);
 	}

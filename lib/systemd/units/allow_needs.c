@@ -4,8 +4,10 @@
 #include "core/base/mem.h"
 #include "store/record/deployment/vip.h"
 #include "store/record/service/driver_name.h"
+#include "store/record/service/run_user.h"
 #include "store/record/service/unit_of.h"
 #include "store/record/table/names.h"
+#include "systemd/units/allow_user.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -29,7 +31,8 @@ struct search {
 	/* Of the current service. */
 	const char *name;
 	const char *manager;
-	size_t first; /* its items in forbidden */
+	char user[BLX__RUN_USER_SIZE]; /* that it asks for; empty: none */
+	size_t first;                  /* its items in forbidden */
 	struct family service;
 	struct family unit;
 	struct family value;
@@ -39,6 +42,7 @@ struct need {
 	enum blx__allow_kind kind;
 	const struct family *value;
 	const char *drbd;
+	bool is_of_check; /* of a command: it may run as the line says */
 };
 
 static const char *string_of(const json_t *value)
@@ -84,20 +88,58 @@ static const struct family *scope_of(const struct search *search, enum blx__allo
 	return kind == BLX__ALLOW_UNIT ? &search->service : &search->unit;
 }
 
+static bool is_sample_allowed(const struct search *search, const struct blx__allow_rules *rules,
+	const struct need *need, size_t sample)
+{
+	const char *name = need->value->samples[sample];
+	const char *by = scope_of(search, need->kind)->samples[sample];
+	const struct blx__allow_rule *rule;
+
+	if (need->kind == BLX__ALLOW_PROGRAM) {
+		return blx__allow_rules_grant(rules, need->kind, name, search->user) !=
+		       BLX__GRANT_NONE;
+	}
+	if (need->kind == BLX__ALLOW_DATA) {
+		return blx__allow_rules_find_data(rules, name, need->drbd, by) != NULL;
+	}
+	rule = blx__allow_rules_find(rules, need->kind, name, by);
+	return rule != NULL &&
+	       (need->kind != BLX__ALLOW_COMMAND || need->is_of_check || search->user[0] == '\0' ||
+		       blx__allow_rule_allows_user(rule, search->user));
+}
+
 static bool is_allowed(
 	const struct search *search, const struct blx__allow_rules *rules, const struct need *need)
 {
-	for (size_t i = 0; i < 2; i++) {
-		const char *name = need->value->samples[i];
-		const char *by = scope_of(search, need->kind)->samples[i];
+	return is_sample_allowed(search, rules, need, 0) &&
+	       is_sample_allowed(search, rules, need, 1);
+}
 
-		if ((need->kind == BLX__ALLOW_DATA
-				    ? blx__allow_rules_find_data(rules, name, need->drbd, by)
-				    : blx__allow_rules_find(rules, need->kind, name, by)) == NULL) {
-			return false;
-		}
-	}
-	return true;
+/* NULL: the line is not UTF-8, or out of memory. */
+static json_t *rule_json(const struct blx__allow_rule *rule, bool *has_failed)
+{
+	struct blx__buf line;
+	json_t *json;
+
+	blx__buf_init(&line);
+	blx__allow_rule_format(rule, &line);
+	json = blx__buf_ok(&line) ? json_stringn((const char *)line.data, line.len) : NULL;
+	*has_failed = *has_failed || !blx__buf_ok(&line);
+	blx__buf_finish(&line);
+	return json;
+}
+
+/* Returns the line that allows the command, but not as the service's user; NULL: there is none. */
+static json_t *hider_of(struct search *search, const struct need *need)
+{
+	const struct blx__allow_rule *rule =
+		need->kind == BLX__ALLOW_COMMAND &&
+				!is_sample_allowed(search, search->rules, need, 0)
+			? blx__allow_rules_find(search->rules, need->kind, need->value->samples[0],
+				  search->unit.samples[0])
+			: NULL;
+
+	return rule != NULL ? rule_json(rule, &search->has_failed) : NULL;
 }
 
 /* The next version of a program must not become root's because it has another path. */
@@ -105,6 +147,9 @@ static const char *user_of_unit(const struct search *search)
 {
 	bool is_of_system = search->manager[0] == '\0' || strcmp(search->manager, "system") == 0;
 
+	if (search->user[0] != '\0') { /* with user=root, a check would run as root too */
+		return strcmp(search->user, "root") != 0 ? search->user : "";
+	}
 	for (size_t i = 0; is_of_system && i < search->rules->count; i++) {
 		const struct blx__allow_rule *rule = &search->rules->list[i];
 
@@ -151,7 +196,8 @@ static void search_add(struct search *search, json_t *item)
 
 static void search_need(struct search *search, const struct need *need)
 {
-	bool is_scoped = need->kind != BLX__ALLOW_UNIT || search->ties_services;
+	bool is_scoped = need->kind == BLX__ALLOW_UNIT ? search->ties_services
+						       : need->kind != BLX__ALLOW_PROGRAM;
 	struct blx__allow_rule rule = {.kind = need->kind,
 		.pattern = (char *)need->value->pattern,
 		.user = need->drbd,
@@ -163,6 +209,8 @@ static void search_need(struct search *search, const struct need *need)
 	}
 	if (need->kind == BLX__ALLOW_COMMAND) {
 		rule.user = user_of_unit(search);
+	} else if (need->kind == BLX__ALLOW_PROGRAM) {
+		rule.user = search->user;
 	}
 	blx__buf_init(&line);
 	blx__allow_rule_format(&rule, &line);
@@ -173,8 +221,9 @@ static void search_need(struct search *search, const struct need *need)
 		if (text != NULL) {
 			blx__text_cut_whole(text);
 		}
-		search_add(search, json_pack("{s:s, s:s, s:o*}", "service", search->name, "line",
-					   text, "impossible", impossible));
+		search_add(search,
+			json_pack("{s:s, s:s, s:o*, s:o*}", "service", search->name, "line", text,
+				"impossible", impossible, "hidden_by", hider_of(search, need)));
 		blx__free(text);
 	}
 	search->has_failed = search->has_failed || !blx__buf_ok(&line);
@@ -184,7 +233,7 @@ static void search_need(struct search *search, const struct need *need)
 static void search_name(struct search *search, enum blx__allow_kind kind, const char *name)
 {
 	family_set(&search->value, name, 0);
-	search_need(search, &(struct need){kind, &search->value, ""});
+	search_need(search, &(struct need){kind, &search->value, "", false});
 }
 
 static void search_keys(struct search *search, enum blx__allow_kind kind, json_t *object)
@@ -239,7 +288,7 @@ static void search_data(struct search *search, const json_t *record)
 	}
 	family_set(&search->value, string_of(json_object_get(data, "path")), 0);
 	search_need(search, &(struct need){BLX__ALLOW_DATA, &search->value,
-				    string_of(json_object_get(data, "drbd"))});
+				    string_of(json_object_get(data, "drbd")), false});
 }
 
 /* Comes last, because the address of a deployment has a unit of its own. */
@@ -257,9 +306,32 @@ static void search_address(struct search *search, const json_t *record)
 	search_name(search, BLX__ALLOW_ADDRESS, text);
 }
 
-static void search_service(struct search *search, const char *name, const json_t *record)
+/* As blx__service_run_user() decides. A delivered program needs no line for its commands. */
+static void search_commands(struct search *search, const json_t *record, const json_t *command)
 {
 	const json_t *probe = json_object_get(json_object_get(record, "check"), "command");
+	const char *deployment = string_of(json_object_get(record, "copy_of"));
+	const char *user = string_of(json_object_get(record, "user"));
+	const json_t *program = json_object_get(record, "program");
+	bool has_command = json_array_size(command) > 0;
+
+	(void)snprintf(search->user, sizeof search->user, "%s",
+		has_command && blx__rule_user.ok(user) ? user : "");
+	if (has_command && (json_object_size(program) > 0 || json_string_length(program) > 0)) {
+		if (search->user[0] == '\0') {
+			blx__user_of_program(
+				deployment[0] != '\0' ? deployment : search->name, search->user);
+		}
+		search_need(search, &(struct need){BLX__ALLOW_PROGRAM, &search->unit, "", false});
+		return;
+	}
+	search_name(search, BLX__ALLOW_COMMAND, string_of(json_array_get(command, 0)));
+	family_set(&search->value, string_of(json_array_get(probe, 0)), 0);
+	search_need(search, &(struct need){BLX__ALLOW_COMMAND, &search->value, "", true});
+}
+
+static void search_service(struct search *search, const char *name, const json_t *record)
+{
 	const json_t *command = json_object_get(record, "command");
 	char uid[32];
 
@@ -273,14 +345,13 @@ static void search_service(struct search *search, const char *name, const json_t
 	if (blx__unit_is_vip(search->unit.samples[0], name)) {
 		command = NULL;
 	} else {
-		search_need(search, &(struct need){BLX__ALLOW_UNIT, &search->unit, ""});
+		search_need(search, &(struct need){BLX__ALLOW_UNIT, &search->unit, "", false});
 	}
 	if (blx__manager_uid(search->manager) >= 0) {
 		(void)snprintf(uid, sizeof uid, "%ld", blx__manager_uid(search->manager));
 		search_name(search, BLX__ALLOW_USER, uid);
 	}
-	search_name(search, BLX__ALLOW_COMMAND, string_of(json_array_get(command, 0)));
-	search_name(search, BLX__ALLOW_COMMAND, string_of(json_array_get(probe, 0)));
+	search_commands(search, record, command);
 	search_keys(search, BLX__ALLOW_ENV, json_object_get(record, "env"));
 	search_keys(search, BLX__ALLOW_CREDENTIAL, json_object_get(record, "secrets"));
 	search_keys(search, BLX__ALLOW_CREDENTIAL, json_object_get(record, "files"));
@@ -306,4 +377,17 @@ int blx__allow_needs_find(const struct blx__allow_rules *rules, json_t *services
 		search_service(search, json_object_iter_key(at), json_object_iter_value(at));
 	}
 	return search->has_failed ? BLX_ENOMEM : 0;
+}
+
+int blx__allow_rules_list(const struct blx__allow_rules *rules, json_t *lines)
+{
+	bool has_failed = false;
+
+	for (size_t i = 0; i < rules->count && !has_failed; i++) {
+		json_t *line = rule_json(&rules->list[i], &has_failed);
+
+		has_failed = json_array_append_new(lines, line != NULL ? line : json_null()) != 0 ||
+			     has_failed;
+	}
+	return has_failed ? BLX_ENOMEM : 0;
 }

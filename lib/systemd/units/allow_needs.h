@@ -12,9 +12,14 @@
  * or definitions by name. One with "copies" or "update" is a deployment, and one with "vm" a VM.
  *
  * A line allows only the one name, and only for the units of that service. If no line can allow the
- * name, the item also has "impossible": true. Returns 0 or BLX_ENOMEM.
+ * name, the item also has "impossible": true. If an appended line would have no effect, because
+ * an earlier one names other users, the item has that line as "hidden_by". Returns 0 or BLX_ENOMEM.
  */
 int blx__allow_needs_find(
 	const struct blx__allow_rules *rules, json_t *services, json_t *forbidden);
+
+/* Appends each rule to lines as a string, or as null if it is not UTF-8. Returns 0 or BLX_ENOMEM.
+ */
+int blx__allow_rules_list(const struct blx__allow_rules *rules, json_t *lines);
 
 #endif

@@ -15,15 +15,15 @@
 #include <string.h>
 
 /* By enum blx__allow_kind, like the next. */
-static const char *const keywords[] = {
-	"unit", "command", "user", "address", "env", "credential", "data", "trust", NULL};
+static const char *const keywords[] = {"unit", "command", "user", "address", "env", "credential",
+	"data", "trust", "program", "exec", NULL};
 
 static const struct {
 	const char *form;
-	const char *options[4]; /* the first is the scope */
+	const char *options[4]; /* the first is the scope, and may be "" */
 } kinds[] = {
 	{"\"unit PATTERN [service=PATTERN]\", such as unit web-*.service", {"service"}},
-	{"\"command /PATTERN [user=NAME] [unit=PATTERN]\", such as command /usr/lib/jobs/*",
+	{"\"command /PATTERN [user=NAME,...] [unit=PATTERN]\", such as command /usr/lib/jobs/*",
 		{"unit", "user"}},
 	{"\"user UID [unit=PATTERN]\", such as user 1000", {"unit"}},
 	{"\"address IP[/PREFIX] [unit=PATTERN]\", such as address 10.0.0.48/28", {"unit"}},
@@ -32,6 +32,8 @@ static const struct {
 	{"\"data /PATTERN [drbd=NAME | copy=yes] [unit=PATTERN]\", such as data /srv/db",
 		{"unit", "drbd", "copy"}},
 	{"\"trust cluster\"", {NULL}},
+	{"\"program UNIT [user=NAME,...]\", such as program app.*.service user=app", {"", "user"}},
+	{"\"exec UNIT [user=NAME,...]\", such as exec app.*.service", {"", "user"}},
 };
 
 /* In other locales, a range such as [a-z] may include capitals. */
@@ -54,17 +56,36 @@ struct line {
 	bool may_copy;
 };
 
-static bool user_ok(const char *name)
+static bool is_of_users(enum blx__allow_kind kind)
 {
-	size_t i;
+	return kind == BLX__ALLOW_PROGRAM || kind == BLX__ALLOW_EXEC;
+}
 
-	for (i = 0; name[i] != '\0'; i++) {
+static bool name_ok(const char *name, size_t len, const char *marks)
+{
+	for (size_t i = 0; i < len; i++) {
 		if ((unsigned char)name[i] >= 0x80 ||
-			(!isalnum((unsigned char)name[i]) && strchr("_.-", name[i]) == NULL)) {
+			(!isalnum((unsigned char)name[i]) && strchr(marks, name[i]) == NULL)) {
 			return false;
 		}
 	}
-	return i > 0 && i < BLX__USER_NAME_SIZE && name[0] != '-';
+	return len > 0 && len < BLX__USER_NAME_SIZE && name[0] != '-';
+}
+
+/* Checks the value of user= or drbd=. */
+static bool names_ok(enum blx__allow_kind kind, const char *names)
+{
+	for (const char *at = names;; at++) {
+		size_t len = strcspn(at, kind == BLX__ALLOW_DATA ? "" : ",");
+
+		if (!name_ok(at, len, is_of_users(kind) ? "_.-*" : "_.-")) {
+			return false;
+		}
+		at += len;
+		if (*at == '\0') {
+			return at - names < BLX__ALLOW_PATTERN_MAX;
+		}
+	}
 }
 
 static bool pattern_ok(enum blx__allow_kind kind, const char *pattern)
@@ -109,7 +130,7 @@ static int line_take_option(
 	const char *value = word + len + 1;
 	char name[32];
 
-	if (word[len] != '=' || options[0] == NULL) {
+	if (word[len] != '=' || len == 0 || options[0] == NULL) {
 		return line_refuse(reader, line, word, NULL, error);
 	}
 	(void)snprintf(name, sizeof name, "%.*s", len < sizeof name ? (int)len : 31, word);
@@ -121,7 +142,11 @@ static int line_take_option(
 		}
 		line->scope = value;
 	} else if (options[1] != NULL && strcmp(name, options[1]) == 0) {
-		if (line->user[0] != '\0' || line->may_copy || !user_ok(value)) {
+		if (line->user[0] != '\0') {
+			return blx_reader_fail(
+				reader, 0, "an option is given twice:", word, NULL, error);
+		}
+		if (line->may_copy || !names_ok(line->kind, value)) {
 			return line_refuse(reader, line, word, NULL, error);
 		}
 		line->user = value;
@@ -133,7 +158,7 @@ static int line_take_option(
 		}
 		line->has_copy = true;
 	} else {
-		return line_refuse(reader, line, name, options, error);
+		return line_refuse(reader, line, name, options + (options[0][0] == '\0'), error);
 	}
 	return 0;
 }
@@ -159,7 +184,7 @@ static int line_parse(blx_reader *reader, struct line *line, blx_error *error)
 	if (rv == 0 && keywords[kind] == NULL && word != NULL) {
 		return blx_reader_fail(reader, 0,
 			"a line must be one pattern, or begin with unit, command, user, address, "
-			"env, credential, data or trust, not",
+			"env, credential, data, program, exec or trust, not",
 			line->pattern, keywords, error);
 	}
 	if (rv == 0 && !pattern_ok(line->kind, line->pattern)) {
@@ -175,7 +200,8 @@ static int line_parse(blx_reader *reader, struct line *line, blx_error *error)
 /* Such a line is harmless, so the rest of the list stays in force. */
 static bool line_is_useless(const blx_reader *reader, const struct line *line, blx_error *warning)
 {
-	const char *unit = line->kind == BLX__ALLOW_UNIT ? line->pattern : line->scope;
+	const char *unit = line->kind == BLX__ALLOW_UNIT || is_of_users(line->kind) ? line->pattern
+										    : line->scope;
 
 	return unit[0] != '\0' && strpbrk(unit, "*?[\\") == NULL && !blx__unit_name_ok(unit) &&
 	       blx_reader_fail(reader, 0,
@@ -185,7 +211,7 @@ static bool line_is_useless(const blx_reader *reader, const struct line *line, b
 
 /* ---- all lines ------------------------------------------------------------------ */
 
-static int rules_add(struct blx__allow_rules *rules, const struct line *line)
+static int rules_add(struct blx__allow_rules *rules, const struct line *line, size_t number)
 {
 	size_t pattern = strlen(line->pattern) + 1;
 	size_t user = strlen(line->user) + 1;
@@ -201,7 +227,7 @@ static int rules_add(struct blx__allow_rules *rules, const struct line *line)
 	memcpy(copy + pattern, line->user, user);
 	memcpy(copy + pattern + user, line->scope, scope);
 	rules->list[rules->count++] = (struct blx__allow_rule){
-		line->kind, copy, copy + pattern, copy + pattern + user, line->may_copy, 0};
+		line->kind, copy, copy + pattern, copy + pattern + user, line->may_copy, number};
 	return 0;
 }
 
@@ -226,7 +252,7 @@ static int rules_read(struct blx__allow_rules *rules, blx_reader *reader, blx__a
 			if (line_is_useless(reader, &line, &why)) {
 				cb(data, number, false, why.message);
 			}
-			rv = rules_add(rules, &line);
+			rv = rules_add(rules, &line, number);
 		}
 	}
 	return rv;

@@ -15,6 +15,7 @@ if dep_systemd.found()
   units_files += files('unit_lacks.c', 'unit_needs.c', 'unit_read_exec.c')
   units_files += files('data_gate.c', 'once.c', 'unit_fence_agent.c')
   units_files += files('unit_note.c', 'unit_remains.c', 'unit_usage.c')
+  units_files += files('account.c')
   units_files += files('unit_ping.c')
   subdir('guard')
   subdir('address')
@@ -23,7 +24,7 @@ else
   units_files = files('unit_none.c')
 endif
 lib_units = static_library('blx-units',
-  units_files, 'allow_check.c', 'allow_needs.c', 'allow_rules.c', 'carrier.c', 'list_choice.c',
+  units_files, 'allow_check.c', 'allow_needs.c', 'allow_rules.c', 'allow_user.c', 'carrier.c', 'list_choice.c',
   'presence.c',
   dependencies: [dep_jansson, dep_systemd, dep_mnl, dep_uv, dep_openssl, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

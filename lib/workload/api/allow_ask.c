@@ -43,6 +43,7 @@ static int take_answer(const struct blx__answer *answer, json_t *services, json_
 	rv = blx__allow_rules_parse(text, len, "the list", on_problem, NULL, &rules, NULL);
 	rv = rv != 0 ? rv
 		     : blx__allow_needs_find(&rules, services, json_object_get(root, "forbidden"));
+	rv = rv != 0 ? rv : blx__allow_rules_list(&rules, json_object_get(root, "rules"));
 	blx__allow_rules_finish(&rules);
 	return rv == BLX_EINVAL ? BLX_EPROTO : rv;
 }
@@ -51,7 +52,7 @@ static int compare(const struct blx__answer *answer, const char *node, const cha
 	char **ret_json, blx_error *error)
 {
 	json_t *records = blx__json_loads(services, 0);
-	json_t *root = json_pack("{s:s, s:[]}", "fault", "", "forbidden");
+	json_t *root = json_pack("{s:s, s:[], s:[]}", "fault", "", "forbidden", "rules");
 	int rv = !json_is_object(records) ? BLX_EINVAL
 		 : root == NULL           ? BLX_ENOMEM
 					  : take_answer(answer, records, root);

@@ -48,7 +48,7 @@ static void says(const char *part)
 	"\"files\":{\"conf\":\"/c\"}},\"own\":{\"unit\":\"x.service\",\"manager\":\"user:7\"},"    \
 	"\"driven\":{\"manager\":\"driver:x\"}}"
 
-#define ALL_ALLOWED "{\"valid\":true,\"problems\":[],\"forbidden\":[]}"
+#define ALL_ALLOWED "{\"valid\":true,\"problems\":[],\"forbidden\":[],"
 
 /* Asserts that the list lacks exactly these lines, and that they complete it. */
 static void lacks(const char *list, const char *services, const char *lines)
@@ -69,7 +69,7 @@ static void lacks(const char *list, const char *services, const char *lines)
 	json_decref(root);
 	cr_assert_str_eq(text + strlen(list), lines);
 	check(text, services);
-	cr_assert_str_eq(json, ALL_ALLOWED);
+	says(ALL_ALLOWED);
 }
 
 Test(allow_check, the_lines_that_it_names_complete_the_list, .init = begin, .fini = end)
@@ -104,6 +104,26 @@ Test(allow_check, a_new_program_keeps_the_user_of_its_unit, .init = begin, .fini
 	      "command /v1 user=app unit=a.service\n",
 		"{\"a\":{\"command\":[\"/v2\"]},\"b\":{\"command\":[\"/v2\"]}}",
 		"command /v2 user=app unit=a.service\ncommand /v2 unit=b.service\n");
+}
+
+Test(allow_check, the_user_of_a_definition_is_on_its_lines, .init = begin, .fini = end)
+{
+	lacks("*\n",
+		"{\"a\":{\"command\":[\"/a\"],\"user\":\"app\",\"check\":{\"command\":[\"/p\"]}},"
+		"\"b\":{\"copies\":2,\"command\":[\"./b\"],\"program\":{\"sha256\":\"1\"}},"
+		"\"c\":{\"command\":[\"/c\"],\"user\":\"root\",\"program\":{\"path\":\"c\"}}}",
+		"command /a user=app unit=a.service\ncommand /p user=app unit=a.service\n"
+		"program b.[0-9]*.service user=blx-b\nprogram c.service user=root\n");
+	check("*\ncommand /a user=old\n", "{\"a\":{\"command\":[\"/a\"],\"user\":\"new\"}}");
+	says("\"hidden_by\":\"command /a user=old\"");
+}
+
+Test(allow_check, a_hidden_line_is_a_warning, .init = begin, .fini = end)
+{
+	check("command /a # so far\ncommand   /a user=app\n", NULL);
+	says("\"valid\":true");
+	says("line 1 hides line 2: the first match decides, so the command runs as root");
+	says("\"rules\":[\"command /a\",\"command /a user=app\"]");
 }
 
 Test(allow_check, a_name_neither_adds_a_line_nor_widens_one, .init = begin, .fini = end)
