@@ -4,7 +4,9 @@
 #include "core/base/assert.h"
 #include "core/base/codec.h"
 #include "core/base/mem.h"
+#include "core/base/program_dir.h"
 #include "store/record/input/delivery.h"
+#include "store/record/service/run_user.h"
 #include "store/record/table/names.h"
 #include "systemd/units/parts.h"
 
@@ -131,6 +133,37 @@ static void parts_decode(struct blx__reader *reader, struct blx__unit_parts *ret
 			 !blx__unit_parts_any(ret_parts);
 }
 
+/* ---- users ---------------------------------------------------------------------- */
+
+/* A user precedes a watch or a call. This byte announces it, and no text begins like that. */
+#define USER_FOLLOWS 0
+
+static void user_encode(struct blx__buf *buf, const char *user, bool is_delivered)
+{
+	if (user != NULL) {
+		blx__put_u8(buf, USER_FOLLOWS);
+		put_text(buf, user);
+		blx__put_u8(buf, is_delivered);
+	}
+}
+
+/* Returns NULL if the message has none. */
+static const char *user_decode(struct blx__reader *reader, bool *ret_is_delivered)
+{
+	struct blx__reader ahead = *reader;
+	const char *user;
+
+	*ret_is_delivered = false;
+	if (blx__get_u8(&ahead) != USER_FOLLOWS) {
+		return NULL;
+	}
+	*reader = ahead;
+	user = get_text(reader, BLX__RUN_USER_SIZE);
+	*ret_is_delivered = blx__get_bool(reader);
+	reader->failed = reader->failed || !blx__rule_user.ok(user);
+	return user;
+}
+
 /* ---- watches -------------------------------------------------------------------- */
 
 enum watch_flags {
@@ -146,6 +179,7 @@ void blx__agentd_put_watch(struct blx__buf *buf, const struct blx__unit_watch *w
 {
 	PRE(!watch->gated || !watch->is_probe); /* the reader refuses both */
 
+	user_encode(buf, watch->user, watch->is_delivered);
 	put_text(buf, watch->manager);
 	put_text(buf, watch->unit);
 	blx__put_u8(buf,
@@ -166,9 +200,11 @@ void blx__agentd_put_watch(struct blx__buf *buf, const struct blx__unit_watch *w
 int blx__agentd_get_watch(const void *data, size_t len, struct blx__unit_watch *ret_watch)
 {
 	struct blx__reader reader = blx__reader_of(data, len);
-	struct blx__unit_watch watch = {.manager = get_manager(&reader)};
+	struct blx__unit_watch watch = {.manager = NULL};
 	uint8_t flags;
 
+	watch.user = user_decode(&reader, &watch.is_delivered);
+	watch.manager = get_manager(&reader);
 	watch.unit = get_unit(&reader);
 	flags = blx__get_flags(&reader, WATCH_FLAGS);
 	watch.gated = (flags & WATCH_GATED) != 0;
@@ -182,7 +218,8 @@ int blx__agentd_get_watch(const void *data, size_t len, struct blx__unit_watch *
 		watch.address = get_address(&reader);
 	}
 	parts_decode(&reader, &watch.parts);
-	if (!blx__reader_done(&reader) || (watch.gated && watch.is_probe)) {
+	if (!blx__reader_done(&reader) || (watch.gated && watch.is_probe) ||
+		(watch.user != NULL && watch.program == NULL)) {
 		return BLX_EPROTO;
 	}
 	*ret_watch = watch;
@@ -231,10 +268,34 @@ static void put_setup(struct blx__buf *buf, const struct blx__unit_setup *setup)
 	}
 }
 
+static void run_as_encode(struct blx__buf *buf, const struct blx__unit_setup *setup)
+{
+	PRE(setup->program_sha256 == NULL || setup->user != NULL);
+
+	user_encode(buf, setup->user, setup->program_sha256 != NULL);
+	if (setup->program_sha256 != NULL) {
+		put_text(buf, setup->program_sha256);
+	}
+}
+
+static void run_as_decode(struct blx__reader *reader, struct blx__unit_setup *setup)
+{
+	bool is_delivered;
+
+	setup->user = user_decode(reader, &is_delivered);
+	if (is_delivered) {
+		setup->program_sha256 = get_text(reader, BLX__DIGEST_SIZE);
+		reader->failed = reader->failed || !blx__digest_is_valid(setup->program_sha256);
+	}
+}
+
 void blx__agentd_put_call(struct blx__buf *buf, const struct blx__unit_call *call)
 {
 	const struct blx__unit_setup *setup = call->setup;
 
+	if (setup != NULL) {
+		run_as_encode(buf, setup);
+	}
 	put_text(buf, call->manager);
 	put_text(buf, call->unit);
 	blx__put_u8(
@@ -328,7 +389,9 @@ int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *
 	struct blx__unit_call *unit = &ret_call->unit;
 	uint8_t flags;
 
-	*ret_call = (struct blx__agentd_call){.unit = {.manager = get_manager(&reader)}};
+	*ret_call = (struct blx__agentd_call){.argv = NULL};
+	run_as_decode(&reader, &ret_call->setup);
+	unit->manager = get_manager(&reader);
 	unit->unit = get_unit(&reader);
 	unit->verb = blx__get_u8(&reader);
 	unit->timeout_ms = blx__get_u32(&reader);
@@ -366,7 +429,8 @@ int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *
 	} else if ((flags & CALL_SETUP) != 0 && blx__reader_left(&reader) > 0) {
 		ret_call->setup.copy_digest = get_digest(&reader);
 	}
-	if (!is_verb_valid(ret_call, flags) || !blx__reader_done(&reader)) {
+	if (!is_verb_valid(ret_call, flags) || !blx__reader_done(&reader) ||
+		(ret_call->setup.user != NULL && ret_call->setup.argv == NULL)) {
 		blx__agentd_call_finish(ret_call);
 		return BLX_EPROTO;
 	}
@@ -455,7 +519,8 @@ enum status_flags {
 	UNIT_STAYS = 8,
 	UNIT_LIMITS = 16,
 	UNIT_COPY = 32,
-	STATUS_FLAGS = 63
+	UNIT_USER = 64,
+	STATUS_FLAGS = 127
 };
 
 void blx__agentd_put_status(
@@ -478,6 +543,7 @@ void blx__agentd_put_status(
 		blx__put_u8(buf, (uint8_t)((watch->is_gate_pending ? GATE_PENDING : 0) |
 					   (has_limits ? UNIT_LIMITS : 0) |
 					   (watch->copy_digest != 0 ? UNIT_COPY : 0) |
+					   (watch->run_user[0] != '\0' ? UNIT_USER : 0) |
 					   (watch->is_gate_volatile ? GATE_VOLATILE : 0) |
 					   (watch->stays ? UNIT_STAYS : 0) |
 					   (watch->is_allowed ? UNIT_ALLOWED : 0)));
@@ -487,6 +553,10 @@ void blx__agentd_put_status(
 		}
 		if (watch->copy_digest != 0) {
 			blx__put_u64(buf, watch->copy_digest);
+		}
+		if (watch->run_user[0] != '\0') {
+			put_text(buf, watch->run_user);
+			blx__put_u32(buf, watch->run_uid);
 		}
 	}
 }
@@ -499,6 +569,8 @@ int blx__agentd_get_status(
 	uint32_t floor_ms = 0;
 	uint32_t fence_ms = 0;
 	uint64_t copy_digest;
+	char user[BLX__RUN_USER_SIZE] = "";
+	uint32_t uid = 0;
 	uint8_t flags;
 
 	memset(&status, 0, sizeof status);
@@ -521,6 +593,11 @@ int blx__agentd_get_status(
 		reader.failed = reader.failed || (floor_ms == 0 && fence_ms == 0);
 	}
 	copy_digest = (flags & UNIT_COPY) != 0 ? get_digest(&reader) : 0;
+	if ((flags & UNIT_USER) != 0) {
+		copy_text(&reader, user, sizeof user);
+		uid = blx__get_u32(&reader);
+		reader.failed = reader.failed || user[0] == '\0';
+	}
 	if (!blx__reader_done(&reader) || status.load > BLX_UNIT_BAD ||
 		status.active > BLX_UNIT_MAINTENANCE) {
 		return BLX_EPROTO;
@@ -534,6 +611,8 @@ int blx__agentd_get_status(
 		watch->fence_floor_ms = floor_ms;
 		watch->fence_ms = fence_ms;
 		watch->copy_digest = copy_digest;
+		memcpy(watch->run_user, user, sizeof user);
+		watch->run_uid = uid;
 	}
 	return 0;
 }

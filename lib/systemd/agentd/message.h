@@ -67,6 +67,10 @@
 /* A bit of the hello of blixard-agentd: it knows BLX__AGENTD_HOLDER. */
 #define BLX__AGENTD_HOLDERS (UINT64_C(1) << 58)
 
+/* A bit of both hellos. The sender knows the user and the delivered program of a setup and of a
+ * watch, and the watch's run_user. */
+#define BLX__AGENTD_USERS (UINT64_C(1) << 52)
+
 /* A bit of the member's hello: it knows BLX__SUB_HANGS. An earlier member would take a user's
  * manager that hangs for an absent one, and its units for stopped. */
 #define BLX__AGENTD_HANGS (UINT64_C(1) << 60)

@@ -32,6 +32,7 @@ struct blx__agentd_session {
 	bool has_copies;        /* the member has BLX__AGENTD_COPIES */
 	bool has_audits;        /* the member has BLX__AGENTD_AUDITS */
 	bool has_hangs;         /* the member has BLX__AGENTD_HANGS */
+	bool has_users;         /* the member has BLX__AGENTD_USERS */
 	bool has_gates;         /* the member has BLX__AGENTD_GATES */
 	struct blx__units *units;
 	bool has_lists;                          /* the member has BLX__AGENTD_LISTS */
@@ -138,6 +139,7 @@ static void send_unfenceable(const struct item *item, const struct blx__unit_wat
 static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *status)
 {
 	struct item *item = watch->data;
+	struct blx__unit_watch known;
 
 	if (!item->session->has_hangs && strcmp(status->sub, BLX__SUB_HANGS) == 0) {
 		return;
@@ -153,8 +155,12 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 	if (!item->session->has_copies) {
 		watch->copy_digest = 0;
 	}
+	known = *watch; /* the table compares run_user with the next one */
+	if (!item->session->has_users) {
+		known.run_user[0] = '\0';
+	}
 	blx__agentd_put_status(
-		&item->session->out, status, item->session->has_gates ? watch : NULL);
+		&item->session->out, status, item->session->has_gates ? &known : NULL);
 	answer(item->session, BLX__AGENTD_STATUS, item->by_id.hash);
 }
 
@@ -475,6 +481,7 @@ void blx__agentd_session_begin(
 	session->has_lists = (features & BLX__AGENTD_LISTS) != 0;
 	session->has_limits = (features & BLX__AGENTD_LIMITS) != 0;
 	session->has_lacks = (features & BLX__AGENTD_LACKS) != 0;
+	session->has_users = (features & BLX__AGENTD_USERS) != 0;
 	session->has_rules = (features & BLX__AGENTD_RULES) != 0;
 	send_found(session);
 	send_list_fault(session, true);

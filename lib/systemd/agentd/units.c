@@ -79,6 +79,7 @@ static void say_watch(struct far_units *far, const struct item *item)
 	struct blx__unit_watch watch = *item->watch;
 
 	watch.address = far->dial.has_gates ? watch.address : NULL;
+	watch.user = far->dial.has_users ? watch.user : NULL;
 	watch.exclusive = watch.exclusive && far->dial.has_audits;
 	watch.parts = far->dial.has_parts ? watch.parts : (struct blx__unit_parts){.count = 0};
 	blx__agentd_put_watch(&far->out, &watch);
@@ -123,6 +124,8 @@ static void set_unconfirmed(struct blx__unit_watch *watch)
 	watch->is_gate_volatile = false;
 	watch->stays = false;
 	watch->copy_digest = 0;
+	watch->run_user[0] = '\0';
+	watch->run_uid = 0;
 	watch->is_allowed = false;
 	watch->lacks = 0;
 	watch->lack_text[0] = '\0';
@@ -504,6 +507,13 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 		   !far->dial.has_fence_agents) {
 		call_fail(far, item, BLX_EVERSION,
 			"blixard-agentd is too old for fence agents: restart blixard-agentd");
+	} else if (call->setup != NULL && call->setup->user != NULL && !far->dial.has_users) {
+		call_fail(far, item, BLX_EVERSION,
+			"blixard-agentd is too old for a user or a delivered program: restart "
+			"blixard-agentd");
+	} else if (call->setup != NULL && call->setup->user == NULL &&
+		   call->setup->program_sha256 != NULL) {
+		call_fail(far, item, BLX_EPERM, "a delivered program needs a user");
 	} else if (!far->dial.has_parts && needs_parts(call)) {
 		call_fail(far, item, BLX_EVERSION, NO_PARTS);
 	} else {

@@ -2,7 +2,8 @@
 /*
  * Decides which units this host lets the cluster touch, by the host's list (units/allow_list.h).
  *
- * A command line comes from the store. It runs only if a line of the list names its program,
+ * A command line comes from the store. It runs only if a line of the list allows its program and
+ * its user (units/allow_user.h),
  * and if the unit that it runs as is allowed too. Units of another user's service manager are
  * allowed only if a line names that user. A floating address must be in the network of a line.
  * The unit of a deployment's address (deployment/vip.h) runs nothing, and needs only that line.
@@ -13,7 +14,9 @@
 #include "store/record/cluster/fence_agent.h"
 #include "store/record/deployment/vip.h"
 #include "store/record/service/port_variables.h"
+#include "store/record/service/run_user.h"
 #include "store/record/table/names.h"
+#include "systemd/units/allow_user.h"
 #include "systemd/units/guard/note.h"
 #include "systemd/units/parts.h"
 #include "systemd/units/unit_inputs.h"
@@ -179,59 +182,142 @@ bool blx__unit_runs_nothing(const char *unit, const char *program)
 	return blx__unit_is_vip(unit, NULL) && strcmp(program, BLX__VIP_PROGRAM) == 0;
 }
 
-static int program_allowed(struct blx__unit_bus *bus, const char *manager, const char *unit,
-	const char *program, char ret_user[BLX__USER_NAME_SIZE], blx_error *error)
+static bool is_system(const struct blx__unit_bus *bus, const char *manager)
 {
-	const struct blx__allow_rule *rule;
+	const char *name = blx__unit_manager_name(bus, manager);
 
-	if (bus->allow == NULL || blx__unit_runs_nothing(unit, program)) {
-		return 0;
+	return blx__manager_uid(name) < 0 && strcmp(name, "user") != 0 &&
+	       (bus->manager == NULL || strcmp(bus->manager, "system") == 0);
+}
+
+/* The rules of both versions count while a changed file settles. */
+static enum blx__grant list_grant(const struct blx__allow_list *list, enum blx__allow_kind kind,
+	const char *unit, const char *user)
+{
+	enum blx__grant kept = list->choice != BLX__LIST_NONE
+				       ? blx__allow_rules_grant(&list->kept.rules, kind, unit, user)
+				       : BLX__GRANT_NONE;
+	enum blx__grant file = list->choice == BLX__LIST_BOTH
+				       ? blx__allow_rules_grant(&list->file.rules, kind, unit, user)
+				       : BLX__GRANT_NONE;
+
+	return file > kept ? file : kept;
+}
+
+static void run_as_asked(const struct blx__unit_run *run, struct blx__unit_run_as *ret_as)
+{
+	(void)snprintf(ret_as->user, sizeof ret_as->user, "%s", run->user);
+	ret_as->is_asked = true;
+}
+
+static int delivered_allowed(const struct blx__unit_bus *bus, const struct blx__unit_run *run,
+	struct blx__unit_run_as *ret_as, blx_error *error)
+{
+	enum blx__grant grant = bus->allow != NULL ? list_grant(bus->allow, BLX__ALLOW_PROGRAM,
+							     run->unit, run->user)
+						   : BLX__GRANT_NAMED;
+
+	if (grant == BLX__GRANT_NONE) {
+		return blx__error_set(error, BLX_EPERM,
+			"%s: this host does not allow a delivered program as the user %s; allow it "
+			"by a line \"program\" in %s",
+			run->unit, run->user, bus->allow->path);
 	}
-	manager = blx__unit_manager_name(bus, manager);
-	rule = blx__allow_list_find(bus->allow, BLX__ALLOW_COMMAND, program, unit);
-	if (rule == NULL || !may_be(bus, manager, rule->user)) {
+	run_as_asked(run, ret_as);
+	ret_as->must_be_made = grant == BLX__GRANT_PATTERN;
+	return 0;
+}
+
+/* A check runs as root only if its line says so. */
+static int installed_allowed(const struct blx__unit_bus *bus, const struct blx__unit_run *run,
+	struct blx__unit_run_as *ret_as, blx_error *error)
+{
+	static const struct blx__allow_rule any = {.user = ""};
+	const struct blx__allow_rule *rule =
+		bus->allow != NULL ? blx__allow_list_find(bus->allow, BLX__ALLOW_COMMAND,
+					     run->program, run->unit)
+				   : &any;
+	char user[BLX__USER_NAME_SIZE] = "";
+
+	if (rule != NULL) {
+		blx__allow_rule_default_user(rule, user);
+	}
+	if (rule == NULL || !may_be(bus, blx__unit_manager_name(bus, run->manager), user)) {
 		return blx__error_set(error, BLX_EPERM,
 			"%s: this host does not allow the command %.80s; allow it by a line "
 			"\"command\" in %s",
-			unit, program, bus->allow->path);
+			run->unit, run->program, bus->allow->path);
 	}
-	if (blx__manager_uid(manager) < 0 && strcmp(manager, "user") != 0 &&
-		(bus->manager == NULL || strcmp(bus->manager, "system") == 0)) {
-		memcpy(ret_user, rule->user, strlen(rule->user) + 1);
+	if (run->user != NULL && blx__allow_rule_allows_user(rule, run->user) &&
+		!(run->is_check && strcmp(run->user, "root") == 0)) {
+		run_as_asked(run, ret_as);
+	} else if (run->user != NULL && !run->is_check) {
+		return blx__error_set(error, BLX_EPERM,
+			"%s: this host does not allow the user %s for the command %.80s; see user= "
+			"on "
+			"line %zu of %s",
+			run->unit, run->user, run->program, rule->line, bus->allow->path);
+	} else if (is_system(bus, run->manager)) {
+		memcpy(ret_as->user, user, sizeof user);
 	}
 	return 0;
 }
 
-int blx__unit_command_allowed(struct blx__unit_bus *bus, const char *manager, const char *unit,
-	const char *program, char ret_user[BLX__USER_NAME_SIZE], blx_error *error)
+static int program_allowed(const struct blx__unit_bus *bus, const struct blx__unit_run *run,
+	struct blx__unit_run_as *ret_as, blx_error *error)
 {
-	int rv = blx__unit_allowed(bus, manager, unit, error);
+	if (blx__unit_runs_nothing(run->unit, run->program) && !run->is_delivered) {
+		return 0;
+	}
+	if (run->user != NULL && !blx__rule_user.ok(run->user)) {
+		return blx__error_set(error, BLX_EINVAL, "%s: invalid name of a user", run->unit);
+	}
+	if ((run->user != NULL && !is_system(bus, run->manager)) ||
+		(run->is_delivered && run->user == NULL)) {
+		return blx__error_set(error, BLX_EPERM,
+			"%s: a user and a delivered program need the system's service manager",
+			run->unit);
+	}
+	return run->is_delivered ? delivered_allowed(bus, run, ret_as, error)
+				 : installed_allowed(bus, run, ret_as, error);
+}
 
-	ret_user[0] = '\0';
-	if (rv == 0 && bus->allow != NULL && !blx__unit_runs_nothing(unit, program) &&
-		!allows(bus, BLX__ALLOW_UNIT, unit, NULL)) {
+int blx__unit_command_allowed(struct blx__unit_bus *bus, struct blx__unit_run run,
+	struct blx__unit_run_as *ret_as, blx_error *error)
+{
+	int rv = blx__unit_allowed(bus, run.manager, run.unit, error);
+
+	*ret_as = (struct blx__unit_run_as){.user = ""};
+	if (rv == 0 && bus->allow != NULL &&
+		(run.is_delivered || !blx__unit_runs_nothing(run.unit, run.program)) &&
+		!allows(bus, BLX__ALLOW_UNIT, run.unit, NULL)) {
 		return blx__error_set(error, BLX_EPERM,
 			"%s is reserved for the address of a deployment, and runs no program",
-			unit);
+			run.unit);
 	}
-	return rv != 0 ? rv : program_allowed(bus, manager, unit, program, ret_user, error);
+	return rv != 0 ? rv : program_allowed(bus, &run, ret_as, error);
 }
 
 int blx__unit_fence_agent_allowed(struct blx__unit_bus *bus, const struct blx__unit_call *call,
 	char ret_user[BLX__USER_NAME_SIZE], blx_error *error)
 {
-	const char *program = call->setup->argv[0];
+	const struct blx__unit_setup *setup = call->setup;
+	const struct blx__unit_run run = {
+		.manager = "", .unit = BLX__FENCE_UNIT, .program = setup->argv[0]};
+	struct blx__unit_run_as as = {.user = ""};
 	int rv = blx__unit_allow_read(bus, error);
 
-	ret_user[0] = '\0';
 	if (rv == 0 && call->manager[0] != '\0') {
-		return blx__error_set(error, BLX_EINVAL, "a fence agent needs the default manager");
+		rv = blx__error_set(error, BLX_EINVAL, "a fence agent needs the default manager");
+	} else if (rv == 0 && (setup->user != NULL || setup->program_sha256 != NULL)) {
+		rv = blx__error_set(error, BLX_EINVAL, "a fence agent runs only as its line says");
+	} else if (rv == 0 && program_allowed(bus, &run, &as, NULL) != 0) {
+		rv = blx__error_set(error, BLX_EPERM,
+			"add the line \"command %.80s unit=" BLX__FENCE_UNIT "\" to %s",
+			run.program, bus->allow->path);
 	}
-	return rv != 0 || program_allowed(bus, "", BLX__FENCE_UNIT, program, ret_user, NULL) == 0
-		       ? rv
-		       : blx__error_set(error, BLX_EPERM,
-				 "add the line \"command %.80s unit=" BLX__FENCE_UNIT "\" to %s",
-				 program, bus->allow->path);
+	memcpy(ret_user, as.user, sizeof as.user);
+	return rv;
 }
 
 int blx__unit_address_allowed(
@@ -300,6 +386,8 @@ static const char *first_forbidden(
 	const struct blx__unit_bus *bus, const struct blx__unit_watch *watch, const char **ret_what)
 {
 	const struct blx__unit_parts *parts = &watch->parts;
+	const struct blx__unit_run run = blx__unit_run_of_watch(watch);
+	struct blx__unit_run_as as = {.user = ""};
 	const char *unit = watch->unit;
 
 	*ret_what = "the unit";
@@ -316,9 +404,15 @@ static const char *first_forbidden(
 		return watch->manager;
 	}
 	*ret_what = "the command";
-	if (watch->program != NULL && !blx__unit_runs_nothing(unit, watch->program) &&
+	if (watch->program != NULL && !watch->is_delivered &&
+		!blx__unit_runs_nothing(unit, watch->program) &&
 		!allows(bus, BLX__ALLOW_COMMAND, watch->program, unit)) {
 		return watch->program;
+	}
+	*ret_what = watch->is_delivered ? "a delivered program as" : "the user";
+	if (watch->program != NULL && watch->user != NULL && is_system(bus, watch->manager) &&
+		program_allowed(bus, &run, &as, NULL) != 0) {
+		return watch->user;
 	}
 	*ret_what = "the data";
 	if (parts->data_path != NULL && blx__allow_list_check_data(bus->allow, parts->data_path,

@@ -12,7 +12,7 @@
 #include "systemd/units/unit_inputs.h"
 #include "systemd/units/start_permit.h"
 #include "systemd/units/stay.h"
-#include "systemd/units/unit_allow.h"
+#include "systemd/units/unit_account.h"
 #include "systemd/units/unit_ends.h"
 #include "systemd/units/unit_needs.h"
 
@@ -151,8 +151,7 @@ static int allowed(struct blx__unit_bus *bus, struct blx__unit_call *call, blx_e
 		return blx__unit_fence_agent_allowed(bus, call, blx__unit_call_user(call), error);
 	}
 	rv = setup != NULL && setup->argv != NULL
-		     ? blx__unit_command_allowed(bus, call->manager, call->unit, setup->argv[0],
-			       blx__unit_call_user(call), error)
+		     ? blx__unit_call_allowed(bus, call, error)
 		     : blx__unit_allowed(bus, call->manager, call->unit, error);
 
 	/* A revoked unit must not keep its secrets. */

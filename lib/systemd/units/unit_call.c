@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/unit_account.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_note.h"
 #include "systemd/units/unit_update.h"
@@ -93,7 +94,8 @@ static bool has_guard_failed(const struct blx__doing *doing)
 	int code = doing->error.code;
 	uint64_t epoch;
 
-	return doing->step == STEP_GUARD && call->setup != NULL && call->setup->exclusive &&
+	return doing->step == STEP_GUARD && !doing->awaits_user && call->setup != NULL &&
+	       call->setup->exclusive &&
 	       (code == BLX_EFAILED || code == BLX_EMASKED || code == BLX_EDEPENDENCY ||
 		       code == BLX_ESKIPPED) &&
 	       blx__hold_has(
@@ -119,6 +121,7 @@ void blx__doing_finish(struct blx__doing *doing)
 	blx__unit_gate_drop(doing->gating);
 	doing->gating = NULL;
 	blx__unit_gater_reset(&doing->gater);
+	blx__doing_drop_lookup(doing);
 	blx__doing_parts_drop(doing);
 	blx__doing_files_drop(doing);
 	blx__unit_reload_drop(&doing->reload);

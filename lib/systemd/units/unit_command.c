@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "systemd/units/unit_command.h"
 
+#include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/base/program_dir.h"
 #include "store/record/input/delivery.h"
 #include "store/record/service/unit_strings.h"
 
@@ -146,7 +148,7 @@ static int add_identifier(sd_bus_message *m, const char *program)
 	return sd_bus_message_append(m, "(sv)", "SyslogIdentifier", "s", text);
 }
 
-int blx__unit_command_append(
+static int add_command(
 	sd_bus_message *m, const char *launcher, const char *const *argv, bool is_service)
 {
 	const char **words;
@@ -166,6 +168,61 @@ int blx__unit_command_append(
 	}
 	blx__free((void *)words);
 	return rv;
+}
+
+/* ---- of a delivered program ----------------------------------------------------- */
+
+/* Its user cannot gain privileges by a setuid program of the host, such as sudo. */
+static int add_delivered(sd_bus_message *m, const char *launcher,
+	const struct blx__unit_setup *setup, bool is_service)
+{
+	const char *program = setup->argv[0];
+	const char *argv[BLX__WORDS_MAX + 1] = {NULL};
+	BLX__CLEANUP_FREE char *path = NULL;
+	char dir[BLX__PROGRAM_DIR_SIZE];
+	int rv;
+
+	(void)snprintf(dir, sizeof dir, BLX__PROGRAM_DIR_FORMAT, setup->program_sha256);
+	for (size_t i = 0; i < BLX__WORDS_MAX && setup->argv[i] != NULL; i++) {
+		argv[i] = setup->argv[i];
+	}
+	if (program[0] != '/') {
+		argv[0] = path = blx__strjoin(
+			dir, "/", strncmp(program, "./", 2) == 0 ? program + 2 : program);
+	}
+	rv = argv[0] != NULL ? add_command(m, launcher, argv, is_service) : -ENOMEM;
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "WorkingDirectory", "s", dir);
+	return rv < 0 || strcmp(setup->user, "root") == 0
+		       ? rv
+		       : sd_bus_message_append(m, "(sv)", "NoNewPrivileges", "b", 1);
+}
+
+int blx__unit_command_append(sd_bus_message *m, const char *launcher,
+	const struct blx__unit_setup *setup, bool is_service)
+{
+	PRE(setup->program_sha256 == NULL || setup->user != NULL); /* or it would run as root */
+
+	return setup->program_sha256 != NULL ? add_delivered(m, launcher, setup, is_service)
+					     : add_command(m, launcher, setup->argv, is_service);
+}
+
+static int delivered_check(const struct blx__unit_setup *setup, blx_error *error)
+{
+	const char *program = setup->argv[0];
+
+	if (!blx__digest_is_valid(setup->program_sha256)) {
+		return blx__error_set(error, BLX_EINVAL, "the digest of its program is not valid");
+	}
+	for (const char *at = program; program[0] != '/' && *at != '\0'; at += strspn(at, "/")) {
+		size_t len = strcspn(at, "/");
+
+		if (len == 2 && strncmp(at, "..", len) == 0) {
+			return blx__error_set(error, BLX_EINVAL,
+				"command: %.80s leaves the directory of its program", program);
+		}
+		at += len;
+	}
+	return 0;
 }
 
 /* ---- what systemd refuses ------------------------------------------------------- */
@@ -190,6 +247,9 @@ int blx__unit_setup_check_strings(const struct blx__unit_setup *setup, blx_error
 	int rv = strings_check("command: word", setup->argv, error);
 
 	rv = rv != 0 ? rv : strings_check("env: variable", setup->env, error);
+	if (rv == 0 && setup->program_sha256 != NULL && setup->argv != NULL) {
+		rv = delivered_check(setup, error);
+	}
 	if (setup->inputs == NULL ||
 		blx__delivery_decode(setup->inputs, setup->inputs_len, &delivery) != 0) {
 		return rv;

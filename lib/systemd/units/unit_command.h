@@ -20,12 +20,14 @@
  * that name. */
 int blx__unit_exec_append(sd_bus_message *m, const char *name, const char *const *argv);
 
-/* Adds a user's command as ExecStart=. launcher is the path of the blixard command; NULL: there is
- * none. is_service: the start must fail if the program is missing, as for Type=exec. */
-int blx__unit_command_append(
-	sd_bus_message *m, const char *launcher, const char *const *argv, bool is_service);
+/* Adds the command of the setup as ExecStart=, and the directory of a delivered program. launcher
+ * is the path of the blixard command; NULL: there is none. is_service: the start must fail if the
+ * program is missing, as for Type=exec. */
+int blx__unit_command_append(sd_bus_message *m, const char *launcher,
+	const struct blx__unit_setup *setup, bool is_service);
 
-/* Checks that systemd takes the words and the variables of the setup. BLX_EINVAL. */
+/* Checks that systemd takes the words and the variables of the setup, and that a relative program
+ * stays in its directory. BLX_EINVAL. */
 int blx__unit_setup_check_strings(const struct blx__unit_setup *setup, blx_error *error);
 
 #endif

@@ -95,11 +95,12 @@ void blx__unit_guard_forget(struct blx__unit_manager *manager)
 
 /* ---- the program and the user ----------------------------------------------------- */
 
-static void need_set(struct blx__unit_lacks *lacks, struct blx__unit_need **need, const char *name)
+static void need_set(struct blx__unit_lacks *lacks, enum blx__need_kind kind, const char *name)
 {
+	struct blx__unit_need **need = kind == BLX__NEED_PROGRAM ? &lacks->program : &lacks->user;
 	struct blx__unit_need *before = *need;
 
-	*need = blx__unit_need_get(lacks->manager->owner, name, need == &lacks->program);
+	*need = blx__unit_need_get(lacks->manager->owner, name, kind);
 	blx__unit_need_put(before);
 }
 
@@ -118,22 +119,26 @@ static const char *program_of(const struct blx__unit_facts *facts)
 void blx__unit_lacks_follow(struct blx__unit_lacks *lacks, const struct blx__unit_facts *facts)
 {
 	const struct blx__unit_watch *watch = lacks->watch;
-	char user[BLX__USER_NAME_SIZE] = "";
+	struct blx__unit_run_as as;
+	bool is_of_host;
 
 	if (watch == NULL) {
 		return;
 	}
 	if (watch->program == NULL) {
 		PRE(facts != NULL);
-		need_set(lacks, &lacks->program, program_of(facts));
-		need_set(lacks, &lacks->user, facts->exec.is_user_dynamic ? "" : facts->exec.user);
+		need_set(lacks, BLX__NEED_PROGRAM, program_of(facts));
+		need_set(
+			lacks, BLX__NEED_USER, facts->exec.is_user_dynamic ? "" : facts->exec.user);
 		return;
 	}
 	(void)blx__unit_command_allowed(
-		lacks->manager->owner, watch->manager, watch->unit, watch->program, user, NULL);
-	need_set(lacks, &lacks->program,
-		blx__unit_runs_nothing(watch->unit, watch->program) ? "" : watch->program);
-	need_set(lacks, &lacks->user, user);
+		lacks->manager->owner, blx__unit_run_of_watch(watch), &as, NULL);
+	is_of_host = watch->is_delivered ? watch->program[0] == '/'
+					 : !blx__unit_runs_nothing(watch->unit, watch->program);
+	need_set(lacks, BLX__NEED_PROGRAM, is_of_host ? watch->program : "");
+	need_set(lacks, as.is_asked ? BLX__NEED_ACCOUNT : BLX__NEED_USER, as.user);
+	lacks->user_must_be_made = as.must_be_made;
 }
 
 /* ---- the results ---------------------------------------------------------------- */
@@ -152,26 +157,38 @@ static const char *fault_of_program(enum blx__presence presence)
 	return presence == BLX__MISSING ? "does not exist" : "is not executable";
 }
 
+/* Writes the user if it is lacking, and of an account also why. */
+static bool lacks_user(const struct blx__unit_lacks *lacks, char text[BLX__UNIT_LACK_TEXT_SIZE])
+{
+	const struct blx__unit_need *user = lacks->user;
+	char why[120];
+
+	if (user != NULL && user->kind == BLX__NEED_ACCOUNT &&
+		blx__account_explain(&user->account, lacks->user_must_be_made, why, sizeof why)) {
+		(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE, "%.31s %s", user->name, why);
+		return true;
+	}
+	(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE, "%s", is_lacking(user) ? user->name : "");
+	return is_lacking(user);
+}
+
 static unsigned results_of(const struct blx__unit_lacks *lacks, char text[BLX__UNIT_LACK_TEXT_SIZE])
 {
 	const char *reset = blx__unit_needs_reset(&lacks->watch->parts)
 				    ? blx__unit_reset_lack(lacks->manager)
 				    : NULL;
 	unsigned bits = (is_lacking(lacks->program) ? BLX__UNIT_LACKS_PROGRAM : 0U) |
-			(is_lacking(lacks->user) ? BLX__UNIT_LACKS_USER : 0U) |
+			(lacks_user(lacks, text) ? BLX__UNIT_LACKS_USER : 0U) |
 			(lacks->manager->guard.has_failed ? BLX__UNIT_LACKS_GUARD : 0U) |
 			(reset != NULL ? BLX__UNIT_LACKS_RESET : 0U);
 
-	text[0] = '\0';
 	if (is_lacking(lacks->program)) {
 		(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE, "%.120s %s", lacks->program->name,
 			fault_of_program(lacks->program->presence));
 		blx__text_cut_whole(text);
-	} else if (is_lacking(lacks->user)) {
-		(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE, "%s", lacks->user->name);
 	} else if (bits == BLX__UNIT_LACKS_RESET) {
 		(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE, "%s", reset);
-	} else if (bits != 0) {
+	} else if (bits != 0 && (bits & BLX__UNIT_LACKS_USER) == 0) {
 		(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE,
 			"see \"journalctl -u " BLX__GUARD_UNIT "\"");
 	}

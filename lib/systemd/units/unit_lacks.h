@@ -13,6 +13,7 @@ struct blx__unit_lacks {
 	struct blx__unit_watch *watch;
 	struct blx__unit_need *program; /* NULL: none is known; likewise the next */
 	struct blx__unit_need *user;
+	bool user_must_be_made; /* the host's list allows no local account */
 	struct blx__carrier carrier;
 	/* Runs while the first report waits for the worker, and when a report is due. */
 	struct blx__timer timer;

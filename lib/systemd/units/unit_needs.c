@@ -15,6 +15,9 @@
 /* A user that exists is looked up only in each such round: its database may be on the network. */
 #define USER_ROUNDS 5
 
+/* Likewise an account that exists or can be made. Each start looks it up again. */
+#define ACCOUNT_ROUNDS 60
+
 struct blx__unit_needs {
 	struct blx__unit_bus *bus; /* borrowed */
 	struct blx__table by_name;
@@ -79,7 +82,9 @@ static void round_run(struct blx__work *work)
 	for (size_t i = 0; i < needs->count; i++) {
 		struct blx__unit_need *need = needs->round[i];
 
-		if (!need->is_program) {
+		if (need->kind == BLX__NEED_ACCOUNT) {
+			blx__account_find(need->name, &need->found_account);
+		} else if (need->kind == BLX__NEED_USER) {
 			need->found = blx__user_presence(need->name);
 		} else if (mounts != NULL) {
 			need->found = blx__program_presence(need->name, mounts);
@@ -105,8 +110,10 @@ static void round_done(struct blx__work *work)
 	for (size_t i = 0; i < needs->count; i++) {
 		struct blx__unit_need *need = needs->round[i];
 
-		has_changed = has_changed || !need->is_examined || need->presence != need->found;
+		has_changed = has_changed || !need->is_examined || need->presence != need->found ||
+			      need->account.state != need->found_account.state;
 		need->presence = need->found;
+		need->account = need->found_account;
 		need->is_examined = true;
 	}
 	blx__free(needs->round);
@@ -122,16 +129,30 @@ static void round_done(struct blx__work *work)
 	blx__unit_bus_left(bus);
 }
 
+static bool is_due(const struct blx__unit_need *need, unsigned round)
+{
+	enum blx__account_state state = need->account.state;
+
+	if (need->kind == BLX__NEED_ACCOUNT && need->is_examined) {
+		return round % (state == BLX__ACCOUNT_MADE || state == BLX__ACCOUNT_MISSING
+					       ? ACCOUNT_ROUNDS
+					       : USER_ROUNDS) ==
+		       0;
+	}
+	return need->kind == BLX__NEED_PROGRAM || round % USER_ROUNDS == 0 ||
+	       need->presence != BLX__PRESENT;
+}
+
 static void round_begin(struct blx__timer *timer)
 {
 	struct blx__unit_needs *needs = timer->data;
 	struct blx__unit_need **round = blx__calloc(needs->by_name.count, sizeof *round);
-	bool has_users = ++needs->rounds % USER_ROUNDS == 0;
 	struct blx__list *at;
 	struct blx__list *tmp;
 
 	PRE(needs->round == NULL);
 
+	needs->rounds++;
 	needs->count = 0;
 	blx__list_foreach_safe (at, tmp, &needs->all) {
 		struct blx__unit_need *need = need_of(at);
@@ -139,7 +160,7 @@ static void round_begin(struct blx__timer *timer)
 		if (need->users == 0 && !needs->has_new) {
 			need_free(needs, need);
 		} else if (round != NULL && (!needs->has_new || !need->is_examined) &&
-			   (need->is_program || has_users || need->presence != BLX__PRESENT)) {
+			   is_due(need, needs->rounds)) {
 			round[needs->count++] = need;
 		}
 	}
@@ -173,7 +194,7 @@ static struct blx__unit_needs *needs_of(struct blx__unit_bus *bus)
 }
 
 static struct blx__unit_need *need_make(
-	struct blx__unit_needs *needs, const char *name, bool is_program, uint64_t hash)
+	struct blx__unit_needs *needs, const char *name, enum blx__need_kind kind, uint64_t hash)
 {
 	struct blx__unit_need *need = blx__calloc(1, sizeof *need + strlen(name) + 1);
 
@@ -182,7 +203,7 @@ static struct blx__unit_need *need_make(
 		return NULL;
 	}
 	memcpy(need->name, name, strlen(name) + 1);
-	need->is_program = is_program;
+	need->kind = kind;
 	need->users = 1;
 	blx__list_init(&need->link);
 	blx__list_push_back(&needs->all, &need->link);
@@ -192,7 +213,7 @@ static struct blx__unit_need *need_make(
 }
 
 struct blx__unit_need *blx__unit_need_get(
-	struct blx__unit_bus *bus, const char *name, bool is_program)
+	struct blx__unit_bus *bus, const char *name, enum blx__need_kind kind)
 {
 	struct blx__unit_needs *needs = name[0] != '\0' && !bus->ending ? needs_of(bus) : NULL;
 	uint64_t hash = blx__table_hash(name, strlen(name));
@@ -204,12 +225,12 @@ struct blx__unit_need *blx__unit_need_get(
 		at = blx__table_find_next(at)) {
 		struct blx__unit_need *need = blx__container_of(at, struct blx__unit_need, by_name);
 
-		if (need->is_program == is_program && strcmp(need->name, name) == 0) {
+		if (need->kind == kind && strcmp(need->name, name) == 0) {
 			need->users++;
 			return need;
 		}
 	}
-	return need_make(needs, name, is_program, hash);
+	return need_make(needs, name, kind, hash);
 }
 
 void blx__unit_need_put(struct blx__unit_need *need)

@@ -8,23 +8,32 @@
 #define BLX_SYS_UNIT_NEEDS_H
 
 #include "core/base/table.h"
+#include "systemd/units/account.h"
 #include "systemd/units/presence.h"
 #include "systemd/units/unit_impl.h"
+
+enum blx__need_kind {
+	BLX__NEED_PROGRAM,
+	BLX__NEED_USER,   /* of a unit's file, or of the host's list */
+	BLX__NEED_ACCOUNT /* a user that a definition asks for */
+};
 
 struct blx__unit_need {
 	struct blx__table_link by_name;
 	struct blx__list link;
-	size_t users;     /* the watches that refer to it */
-	bool is_program;  /* otherwise a user */
-	bool is_examined; /* presence is valid */
+	size_t users; /* the watches that refer to it */
+	enum blx__need_kind kind;
+	bool is_examined; /* presence or account is valid */
 	enum blx__presence presence;
 	enum blx__presence found; /* the worker's */
+	struct blx__account account;
+	struct blx__account found_account; /* the worker's */
 	char name[];
 };
 
 /* Returns the entry with one more user. NULL: the name is empty, or out of memory. */
 struct blx__unit_need *blx__unit_need_get(
-	struct blx__unit_bus *bus, const char *name, bool is_program);
+	struct blx__unit_bus *bus, const char *name, enum blx__need_kind kind);
 /* NULL is allowed. The entry stays until the next round, for a watch that is renewed. */
 void blx__unit_need_put(struct blx__unit_need *need);
 

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/unit_account.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_inputs.h"
 
@@ -90,6 +91,10 @@ void blx__doing_job_ended(struct blx__doing *doing, const char *result)
 
 	blx__free(doing->job);
 	doing->job = NULL;
+	if (doing->awaits_user) {
+		blx__doing_user_made(doing);
+		return;
+	}
 	if (doing->step == STEP_ADDRESS || doing->step == STEP_REMOVE) {
 		blx__doing_keeper_ended(doing, result);
 		return;

@@ -110,8 +110,11 @@ static void set_text(struct blx__unit_read *read, const char *key, const char *v
 		(void)snprintf(facts->type, sizeof facts->type, "%s", value);
 	} else if (strcmp(key, "RootDirectory") == 0) {
 		facts->walled = facts->walled || (value[0] != '\0' && strcmp(value, "/") != 0);
+	} else if (strcmp(key, "User") == 0) {
+		facts->walled = facts->walled || value[0] != '\0';
+		(void)snprintf(facts->user, sizeof facts->user, "%s", value);
 	} else if (strcmp(key, "RootImage") == 0 || strcmp(key, "WorkingDirectory") == 0 ||
-		   strcmp(key, "User") == 0 || strcmp(key, "Group") == 0) {
+		   strcmp(key, "Group") == 0) {
 		facts->walled = facts->walled || value[0] != '\0';
 	} else if (strcmp(key, "KillMode") == 0) {
 		facts->leaves = strcmp(value, "process") == 0 || strcmp(value, "none") == 0;
@@ -152,6 +155,9 @@ static int take_number(struct blx__unit_read *read, sd_bus_message *m, const cha
 		read->status.main_pid = number;
 	} else if (rv >= 0 && strcmp(key, "NRestarts") == 0) {
 		read->status.restarts = number;
+	} else if (rv >= 0 && strcmp(key, "UID") == 0) {
+		read->facts.has_user = true;
+		read->facts.uid = number;
 	}
 	return rv;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/assert.h"
 #include "core/os/fd.h"
+#include "store/record/service/run_user.h"
 #include "systemd/units/guard/limit.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/guard/note.h"
@@ -8,6 +9,7 @@
 #include "systemd/units/parts/list.h"
 #include "systemd/units/start_permit.h"
 #include "systemd/units/stay.h"
+#include "systemd/units/unit_account.h"
 #include "systemd/units/unit_command.h"
 #include "systemd/units/unit_inputs.h"
 
@@ -472,8 +474,7 @@ sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, s
 		return end(m, rv < 0 ? rv : add_nothing(manager, m, unit, setup));
 	}
 	rv = rv < 0 ? rv : add_type(m, setup);
-	rv = rv < 0 ? rv
-		    : blx__unit_command_append(m, manager->owner->guard_command, setup->argv, true);
+	rv = rv < 0 ? rv : blx__unit_command_append(m, manager->owner->guard_command, setup, true);
 	if (rv >= 0 && user[0] != '\0') {
 		rv = sd_bus_message_append(m, "(sv)", "User", "s", user);
 	}
@@ -528,7 +529,7 @@ sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bu
 	(void)snprintf(unit, sizeof unit, "%s-%016" PRIx64 ".service", tag,
 		blx__random_u64(manager->owner->env));
 	rv = begin(bus, unit, setup->service, "inactive-or-failed", &m);
-	rv = rv < 0 ? rv : blx__unit_command_append(m, launcher, setup->argv, false);
+	rv = rv < 0 ? rv : blx__unit_command_append(m, launcher, setup, false);
 	rv = rv < 0 ? rv
 		    : sd_bus_message_append(m, "(sv)(sv)(sv)(sv)", "Type", "s", "oneshot",
 			      "TimeoutStartUSec", "t", (uint64_t)setup->stop_timeout_ms * 1000,
@@ -546,4 +547,28 @@ sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bu
 		rv = sd_bus_message_append(m, "(sv)", "DynamicUser", "b", 1);
 	}
 	return end(m, rv < 0 ? rv : add_setup(manager, m, unit, setup));
+}
+
+/* systemd finds the program where its own are installed. Like a check, each run has another name.
+ */
+sd_bus_message *blx__unit_account_message(
+	struct blx__unit_manager *manager, sd_bus *bus, const char *user)
+{
+	char line[BLX__USER_NAME_SIZE + 64];
+	const char *argv[] = {"systemd-sysusers", "--inline", line, NULL};
+	sd_bus_message *m = NULL;
+	char unit[64];
+	int rv;
+
+	(void)snprintf(
+		line, sizeof line, "u %s %" PRIu32 " blixard-service", user, blx__user_id(user));
+	(void)snprintf(unit, sizeof unit, BLX__ACCOUNT_TAG "-%016" PRIx64 ".service",
+		blx__random_u64(manager->owner->env));
+	rv = begin(bus, unit, "Makes the user of a service", "inactive-or-failed", &m);
+	rv = rv < 0 ? rv : blx__unit_exec_append(m, "ExecStart", argv);
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(m, "(sv)(sv)(sv)", "Type", "s", "oneshot",
+			      "TimeoutStartUSec", "t", (uint64_t)60000000, "SyslogIdentifier", "s",
+			      BLX__ACCOUNT_TAG);
+	return end(m, rv);
 }

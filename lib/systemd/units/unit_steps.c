@@ -2,6 +2,7 @@
 /* The steps of an operation on a unit. Each one is a query and its answer. */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "systemd/units/unit_account.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_inputs.h"
 #include "systemd/units/unit_note.h"
@@ -435,6 +436,10 @@ void blx__doing_step(struct blx__doing *doing)
 		return;
 	}
 	if (!blx__doing_has_turn(doing)) {
+		return;
+	}
+	if (doing->awaits_user) {
+		blx__doing_find_user(doing);
 		return;
 	}
 	if (doing->call->verb == BLX__UNIT_CHECK) {

@@ -112,6 +112,7 @@ static void take_read(struct blx__watched *watched, const blx_unit_status *statu
 
 	if (status != NULL) {
 		blx__unit_lacks_follow(&watched->lacks, &read->facts);
+		blx__watched_note_user(watched, status);
 		watched->stays = !read->facts.loaded.is_bound &&
 				 blx__unit_stays(watched->manager, watched->watch->unit);
 	}
@@ -319,10 +320,9 @@ static int list_check(
 	struct blx__unit_bus *bus, const struct blx__unit_watch *watch, blx_error *error)
 {
 	struct blx__address_state state;
-	char user[BLX__USER_NAME_SIZE];
+	struct blx__unit_run_as as;
 	int rv = watch->program != NULL
-			 ? blx__unit_command_allowed(
-				   bus, watch->manager, watch->unit, watch->program, user, error)
+			 ? blx__unit_command_allowed(bus, blx__unit_run_of_watch(watch), &as, error)
 			 : blx__unit_allowed(bus, watch->manager, watch->unit, error);
 
 	rv = rv != 0 ? rv
@@ -488,6 +488,8 @@ int blx__unit_watch_begin(
 	watch->is_gate_volatile = false;
 	watch->stays = false;
 	watch->is_allowed = false;
+	watch->run_user[0] = '\0';
+	watch->run_uid = 0;
 	blx__timer_init(&watched->retry, on_retry, watched);
 	blx__timer_init(&watched->touched, on_touched, watched);
 	blx__timer_init(&watched->check, on_check, watched);

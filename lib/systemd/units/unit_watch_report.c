@@ -61,6 +61,27 @@ static void add_note(struct blx__watched *watched, blx_unit_status *status)
 	}
 }
 
+/* A user's manager has no User= for its own user. */
+void blx__watched_note_user(struct blx__watched *watched, const blx_unit_status *status)
+{
+	const struct blx__unit_facts *facts = &watched->read.facts;
+	const struct blx__unit_manager *manager = watched->manager;
+	const char *name = manager->name[0] != '\0' ? manager->name : manager->owner->manager;
+
+	watched->run_user[0] = '\0';
+	watched->run_uid = 0;
+	if (!facts->has_user || status->main_pid == 0 || manager->owner->holds_nothing) {
+		return;
+	}
+	if (facts->user[0] != '\0' && facts->uid != UINT32_MAX) {
+		(void)snprintf(watched->run_user, sizeof watched->run_user, "%.31s", facts->user);
+		watched->run_uid = facts->uid;
+	} else if (facts->user[0] == '\0' && facts->uid == UINT32_MAX &&
+		   (name == NULL || strcmp(name, "system") == 0)) {
+		memcpy(watched->run_user, "root", sizeof "root");
+	}
+}
+
 static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
 {
 	struct blx__unit_watch *watch = watched->watch;
@@ -81,7 +102,9 @@ static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
 		watch->is_allowed == watched->is_allowed &&
 		memcmp(&watched->status, status, sizeof *status) == 0 &&
 		watch->is_gate_pending == is_pending && watch->stays == watched->stays &&
-		watch->is_gate_volatile == watched->gater.is_volatile) {
+		watch->is_gate_volatile == watched->gater.is_volatile &&
+		watch->run_uid == watched->run_uid &&
+		strcmp(watch->run_user, watched->run_user) == 0) {
 		return;
 	}
 	watched->told = true;
@@ -90,6 +113,8 @@ static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
 	watch->is_gate_volatile = watched->gater.is_volatile;
 	watch->is_allowed = watched->is_allowed;
 	watch->stays = watched->stays;
+	memcpy(watch->run_user, watched->run_user, sizeof watch->run_user);
+	watch->run_uid = watched->run_uid;
 	watch->fence_ms =
 		blx__unit_limit_get(watched->manager, watch->unit, &watch->fence_floor_ms);
 	watch->copy_digest = watch->exclusive || watched->manager->owner->holds_nothing

@@ -40,6 +40,8 @@ struct blx__watched {
 	bool has_leftovers;        /* the unit is down, and processes of it may run */
 	unsigned kills;            /* of these */
 	bool has_warned;           /* that the unit is not gated */
+	char run_user[BLX__RUN_USER_SIZE]; /* by the last read, like the next */
+	uint32_t run_uid;
 	struct blx__unit_lacks lacks;
 	struct blx__parts_watch
 		*parts; /* owned; NULL: none. While they are read, so is the watch */
@@ -54,6 +56,8 @@ void blx__watched_read_later(struct blx__watched *watched);
 
 /* ---- unit_watch_report.c ---- */
 
+/* Takes the user from the read that has given the status. */
+void blx__watched_note_user(struct blx__watched *watched, const blx_unit_status *status);
 /* Adds what lingers of the unit to its status, and reports that if anything has changed. */
 void blx__watched_tell(struct blx__watched *watched, const blx_unit_status *of_unit);
 /* Takes a PropertiesChanged of any object. */

@@ -73,6 +73,45 @@ Test(agentd_message, a_watch_is_read_as_written, .init = begin, .fini = end)
 	cr_assert_eq(got.stop_timeout_ms, 1500);
 }
 
+#define DIGEST "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
+
+Test(agentd_message, a_user_and_a_program_are_read_only_if_they_are_valid, .init = begin,
+	.fini = end)
+{
+	static const char *const cases[][2] = {
+		{"app", "../../../usr"}, {"0", DIGEST}, {"app", NULL}, {"app", DIGEST}};
+	struct blx__unit_watch asking = watch;
+	struct blx__unit_setup with = setup;
+	struct blx__unit_call asked = call;
+	struct blx__agentd_call got;
+	blx_unit_status seen;
+
+	asked.setup = &with;
+	for (size_t i = 0; i < 4; i++) {
+		with.user = cases[i][0];
+		with.program_sha256 = cases[i][1];
+		blx__buf_reset(&buf);
+		blx__agentd_put_call(&buf, &asked);
+		cr_assert_eq(blx__agentd_get_call(buf.data, buf.len, &got), i < 2 ? BLX_EPROTO : 0);
+		blx__agentd_call_finish(&got);
+	}
+	cr_assert_str_eq(got.setup.user, "app");
+	cr_assert_str_eq(got.setup.program_sha256, DIGEST);
+
+	asking.user = "app";
+	asking.is_delivered = true;
+	blx__buf_reset(&buf);
+	blx__agentd_put_watch(&buf, &asking);
+	cr_assert_eq(blx__agentd_get_watch(buf.data, buf.len, &asking), 0);
+	cr_assert(asking.is_delivered && strcmp(asking.user, "app") == 0);
+
+	blx__buf_reset(&buf);
+	blx__agentd_put_status(
+		&buf, &status, &(struct blx__unit_watch){.run_user = "a", .run_uid = 7});
+	cr_assert_eq(blx__agentd_get_status(buf.data, buf.len, &seen, &asking), 0);
+	cr_assert(asking.run_uid == 7 && strcmp(asking.run_user, "a") == 0);
+}
+
 Test(agentd_message, only_an_exclusive_unit_has_an_address_and_only_a_valid_one, .init = begin,
 	.fini = end)
 {

@@ -4,7 +4,7 @@
 #include "core/os/uv_env.h"
 #include "support/scratch.h"
 #include "support/test.h"
-#include "systemd/units/unit_impl.h"
+#include "systemd/units/unit_allow.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -111,6 +111,56 @@ Test(unit_allow, a_command_runs_only_if_the_list_names_it, .init = begin, .fini 
 	cr_assert_eq(may(other, "user:1000", "web-a.service", "/usr/bin/own"), 0);
 	cr_assert_eq(may(other, "user:1001", "web-a.service", "/usr/bin/own"), BLX_EPERM);
 	cr_assert_eq(may(other, "user:1001", "web-a.service", "/opt/jobs/a"), 0);
+	close_it(other);
+}
+
+/* Returns the user that the command gets, after a "!" if that must be one of the cluster's. */
+static const char *user_of(struct blx__units *units, struct blx__unit_run run)
+{
+	static char text[BLX__USER_NAME_SIZE + 1];
+	struct blx__unit_run_as as;
+
+	run.manager = run.manager != NULL ? run.manager : "";
+	run.unit = run.unit != NULL ? run.unit : "web.service";
+	if (blx__unit_command_allowed((struct blx__unit_bus *)units, run, &as, NULL) != 0) {
+		return "(refused)";
+	}
+	(void)snprintf(text, sizeof text, "%s%s", as.must_be_made ? "!" : "", as.user);
+	return text;
+}
+
+#define USER_OF(...) user_of(other, (struct blx__unit_run){__VA_ARGS__})
+
+Test(unit_allow, a_definition_gets_no_user_that_the_list_does_not_grant, .init = begin, .fini = end)
+{
+	struct blx__units *other;
+
+	cr_assert_eq(open_with("unit web.service\ncommand /any\ncommand /pinned user=a,b\nuser 7\n"
+			       "program * user=*,www-data\n",
+			     &other),
+		0, "%s", told.message);
+	cr_assert_str_eq(USER_OF(.program = "/any"), "");
+	cr_assert_str_eq(USER_OF(.program = "/any", .user = "app"), "app");
+	cr_assert_str_eq(USER_OF(.program = "/pinned"), "a");
+	cr_assert_str_eq(USER_OF(.program = "/pinned", .user = "b"), "b");
+	cr_assert_str_eq(USER_OF(.program = "/pinned", .user = "root"), "(refused)");
+	cr_assert_str_eq(USER_OF(.program = "/any", .user = "0"), "(refused)");
+	cr_assert_str_eq(USER_OF(.manager = "user:7", .program = "/any", .user = "a"), "(refused)");
+
+	cr_assert_str_eq(USER_OF(.program = "/any", .user = "app", .is_check = true), "app");
+	cr_assert_str_eq(USER_OF(.program = "/any", .user = "root", .is_check = true), "");
+	cr_assert_str_eq(USER_OF(.program = "/pinned", .user = "app", .is_check = true), "a");
+
+	cr_assert_str_eq(USER_OF(.program = "./a", .user = "app"), "(refused)");
+	cr_assert_str_eq(USER_OF(.program = "./a", .user = "app", .is_delivered = true), "!app");
+	cr_assert_str_eq(
+		USER_OF(.program = "./a", .user = "www-data", .is_delivered = true), "www-data");
+	cr_assert_str_eq(
+		USER_OF(.program = "/any", .user = "root", .is_delivered = true), "(refused)");
+	cr_assert_str_eq(USER_OF(.program = "/any", .is_delivered = true), "(refused)");
+	cr_assert_str_eq(USER_OF(.unit = "blixard-vip-a.service", .program = "/bin/true",
+				 .user = "a", .is_delivered = true),
+		"(refused)");
 	close_it(other);
 }
 
