@@ -81,7 +81,7 @@ static void print_status(const struct ctx *ctx, const json_t *status)
 		{"inputs not kept", "{unkept_inputs:list}"}, {0}};
 	static const struct status_column columns[] = {{"COPY", "name"}, {"NODE", "{node}"},
 		{"VERSION", "version"}, {"STATE", "state"}, {"READY", .add = add_ready},
-		{"DETAIL", .add = add_detail}, {0}};
+		{"USER", "{user}"}, {"DETAIL", .add = add_detail}, {0}};
 	struct out_table table = {.columns = 2};
 
 	out_table_add_field(&table, "rollout", rollout_of(status));

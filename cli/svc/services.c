@@ -228,6 +228,15 @@ static const char *assigned_ports_of(const struct ctx *ctx, const json_t *servic
 	return list;
 }
 
+static const char *user_of(const struct ctx *ctx, const json_t *service)
+{
+	if (!status_is(service, "seen", "Running") || !status_has_text(service, "seen_user")) {
+		return "";
+	}
+	return ctx_format(ctx, "%s (%" PRId64 ")", status_text(service, "seen_user"),
+		(int64_t)status_integer(service, "seen_uid"));
+}
+
 static const char *warning_of(const struct ctx *ctx, const json_t *service)
 {
 	if (status_has_text(service, "reload_error")) {
@@ -273,6 +282,7 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	if (!record_is_driven(status_text(root, "manager"))) {
 		out_table_add_field(&table, "unit", status_text(root, "unit"));
 	}
+	out_table_add_field(&table, "user", user_of(ctx, root));
 	out_table_add_fields(&table, root, ownership);
 	out_table_add_field(&table, "assigned ports", assigned_ports_of(ctx, root));
 	out_table_add_field(&table, "data", data_summary(ctx, root));

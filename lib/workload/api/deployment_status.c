@@ -126,7 +126,7 @@ static int add_copy(struct status *status, const blx_list_entry *entry)
 		status->busy_revision = entry->revision;
 	}
 	return json_array_append_new(status->copies,
-		json_pack("{s:s, s:s, s:I, s:s, s:b, s:b, s:I, s:s, s:s, s:s, s:o}", "name",
+		json_pack("{s:s, s:s, s:I, s:s, s:b, s:b, s:I, s:s, s:s, s:s, s:o, s:s}", "name",
 			entry->name, "node", blx__copy_node(copy), "version",
 			(json_int_t)version_of(&status->record, copy->copy_digest), "state",
 			blx__record_name(BLX_RECORD_SERVICE, "state", copy->state), "ready",
@@ -135,7 +135,8 @@ static int add_copy(struct status *status, const blx_list_entry *entry)
 			is_ready && copy->reload_error[0] != '\0' ? copy->reload_error
 								  : copy->detail,
 			"verdict", blx__verdict_name(verdict), "cause", cause, "left",
-			left_of(copy)));
+			left_of(copy), "user",
+			copy->seen == BLX_SERVICE_RUNNING ? copy->seen_user : ""));
 }
 
 static void note_vip(struct status *status, const char *name)

@@ -13,6 +13,7 @@
 #include "store/record/service/driver_name.h"
 #include "store/record/service/health_check.h"
 #include "store/record/service/port_variables.h"
+#include "store/record/service/run_user.h"
 #include "store/record/service/unit_strings.h"
 #include "store/record/table/defined.h"
 #include "store/record/table/names.h"
@@ -71,6 +72,10 @@ int blx__service_unit_check(const char *name, const struct blx__service *service
 	if (service->manager[0] != '\0' && !blx__rule_service_manager.ok(service->manager)) {
 		return blx__error_set(error, BLX_EINVAL, "service %s: manager \"%.40s\" must be %s",
 			name, service->manager, blx__rule_service_manager.must_be);
+	}
+	if (blx__service_user_fault(service) != NULL) {
+		return blx__error_set(error, BLX_EINVAL, "service %s: %s", name,
+			blx__service_user_fault(service));
 	}
 	if (!is_workload && blx__unit_strings_check(name, service, error) != 0) {
 		return BLX_EINVAL;

@@ -19,10 +19,10 @@ static const char *const *const fields_of[] = {
 		"data_left"),
 	[BLX__WRITER_HOST] = FIELDS("host_reason", "host_detail", "failures", "failures_before",
 		"waiver", "left", "data_stamp", "data_nodes", "data_accepted", "seen", "seen_at",
-		"readiness", "loopback_only", "unreachable_ports", "restarted", "started_with",
-		"inputs_digest", "inputs_changed", "failed_at", "killed", "job_state", "job_exit",
-		"fence_agreed", "fence_epoch", "restart_digest", "restart_pid", "assigned_ports",
-		"reload_failed", "reload_error"),
+		"seen_user", "seen_uid", "readiness", "loopback_only", "unreachable_ports",
+		"restarted", "started_with", "inputs_digest", "inputs_changed", "failed_at",
+		"killed", "job_state", "job_exit", "fence_agreed", "fence_epoch", "restart_digest",
+		"restart_pid", "assigned_ports", "reload_failed", "reload_error"),
 	[BLX__WRITER_DERIVED] = FIELDS("state", "timestamp", "outcomes", "reason", "detail"),
 };
 

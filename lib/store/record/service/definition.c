@@ -81,6 +81,9 @@ int64_t blx__service_command_digest(const struct blx__service *service)
 		}
 		crc = blx__crc32c(crc, bytes, sizeof bytes);
 	}
+	if (service->user[0] != '\0') { /* without its NUL, so it is no word of the command */
+		crc = blx__crc32c(crc, service->user, strlen(service->user));
+	}
 	return (int64_t)blx__inputs_crc(crc, service) + 1;
 }
 

@@ -151,6 +151,7 @@ static const struct blx__field unit_report_fields[] = {
 	{OBJECTS(struct blx__unit_report, units, &unit_row_record)},
 	{TEXT(struct blx__unit_report, list_fault), ADDED(BLX__FORMAT_FITNESS)},
 	{TEXTS(struct blx__unit_report, unchecked), ADDED(BLX__FORMAT_FITNESS)},
+	{TEXT(struct blx__unit_report, list_hidden), ADDED(BLX__FORMAT_USERS)},
 };
 
 const struct blx__record blx__unit_report_record =

@@ -6,6 +6,7 @@
 #include "store/record/input/inputs.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/service/health_check.h"
+#include "store/record/service/run_user.h"
 #include "store/record/table/structs.h"
 #include "store/record/table/types_impl.h"
 
@@ -235,6 +236,9 @@ static const struct blx__field service_fields[] = {
 	{WORDS(SERVICE, command), .is_first = true,
 		DEFINED("The program, by its absolute path, and an item for each argument. "
 			"Default: the unit is installed on the hosts.")},
+	{RULED(SERVICE, user, &blx__rule_user), ADDED(BLX__FORMAT_USERS),
+		DEFINED("The user that runs the command. Hosts make a missing one. Default: each "
+			"host's list decides; for a delivered program, blx-NAME.")},
 	{DICT(SERVICE, env, &blx__rule_env, BLX__ENV_MAX), ADDED(BLX__FORMAT_INPUTS),
 		.example = "{NAME: value}",
 		DEFINED("The variables of the unit. Each value is taken as it is written.")},
@@ -311,6 +315,8 @@ static const struct blx__field service_fields[] = {
 	{TIME(SERVICE, seen_at), HARMLESS},
 	{ENUM(SERVICE, readiness, readinesses), ADDED(BLX__FORMAT_CHECKS), HARMLESS,
 		.first_added = BLX_READINESS_NOT_READY + 1},
+	{TEXT(SERVICE, seen_user), ADDED(BLX__FORMAT_USERS), HARMLESS},
+	{INTEGER(SERVICE, seen_uid, 0, UINT32_MAX), ADDED(BLX__FORMAT_USERS), HARMLESS},
 	{BOOL(SERVICE, loopback_only), ADDED_ORDER(BLX__FORMAT_PROBES), HARMLESS},
 	{TEXTS(SERVICE, unreachable_ports), ADDED(BLX__FORMAT_PROBES), HARMLESS},
 	{PORTS(SERVICE, assigned_ports), ADDED(BLX__FORMAT_AUTO_PORTS), HARMLESS},

@@ -10,6 +10,7 @@
 #include "store/record/cluster/settings.h"
 #include "store/record/service/unit_report.h"
 #include "workload/host/run/agent_files.h"
+#include "workload/host/run/agent_user.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -226,6 +227,7 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	blx__agent_ports_take(entry, service);
 	blx__agent_assign_take(entry, service);
 	blx__agent_outcome_take(entry, service);
+	blx__agent_user_take(entry, service);
 	if ((agent->shards.is_sharded || agent->has_losers) &&
 		(entry->wish.has_ended != before.has_ended || entry->wish.epoch != before.epoch ||
 			entry->wish.lease_epoch != before.lease_epoch ||

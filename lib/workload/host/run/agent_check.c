@@ -34,6 +34,7 @@ struct command {
 	char service[BLX_NAME_SIZE];
 	char manager[BLX__MANAGER_SIZE];
 	char unit[BLX_UNIT_NAME_SIZE];
+	char user[BLX__RUN_USER_SIZE];
 };
 
 struct blx__agent_check {
@@ -179,6 +180,7 @@ static bool begin_command(struct blx__agent_entry *entry, struct blx__agent_chec
 	memcpy(command->service, entry->service, sizeof command->service);
 	memcpy(command->manager, entry->manager, sizeof command->manager);
 	memcpy(command->unit, entry->unit, sizeof command->unit);
+	memcpy(command->user, entry->user.wanted, sizeof command->user);
 	command->agent = agent;
 	command->check = check;
 	command->began_ns = now_ns(agent);
@@ -186,6 +188,7 @@ static bool begin_command(struct blx__agent_entry *entry, struct blx__agent_chec
 		.node = agent->node,
 		.epoch = (uint64_t)entry->wish.epoch,
 		.argv = command->argv,
+		.user = command->user[0] != '\0' ? command->user : NULL,
 		.stop_timeout_ms = (uint32_t)check->rules.timeout};
 	command->call = (struct blx__unit_call){.verb = BLX__UNIT_CHECK,
 		.manager = command->manager,

@@ -9,11 +9,13 @@
 #include "core/base/time.h"
 #include "workload/host/run/agent_data.h"
 #include "workload/host/run/agent_files.h"
+#include "workload/host/run/agent_user.h"
 #include "workload/host/run/shutdown_delay.h"
 #include "workload/leader/decide/hand.h"
 #include "store/kv/path.h"
 #include "store/record/rule/invariants.h"
 #include "store/record/rule/writers.h"
+#include "store/record/service/run_user.h"
 #include "store/record/table/added.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/replace.h"
@@ -108,6 +110,7 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 		(!call->was_up || unit->verb == BLX_UNIT_RESTART)) {
 		(void)snprintf(entry->program, sizeof entry->program, "%.*s", BLX__PROGRAM_LEN_MAX,
 			call->service->command);
+		blx__agent_user_watch(entry, call->service);
 	}
 	if (error->code == 0) {
 		agent->measures.started++;
@@ -196,10 +199,12 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		.epoch = service->epoch,
 		.was_up = blx__unit_is_up(&entry->status)};
 	call->argv = blx__agent_argv(entry, service, tree);
+	blx__service_run_user(entry->service, service, call->user);
 	call->setup = (struct blx__unit_setup){.service = entry->service,
 		.node = entry->agent->node,
 		.epoch = (uint64_t)service->epoch,
 		.argv = service->command_count > 0 ? call->argv : NULL,
+		.user = call->user[0] != '\0' ? call->user : NULL,
 		.stays = entry->wish.stays,
 		.stop_timeout_ms = (uint32_t)entry->wish.stop_ms,
 		.watchdog_ms = (uint32_t)service->check.watchdog,
@@ -338,6 +343,7 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	blx__agent_files_report(entry, service);
 	blx__agent_data_report(entry, service);
 	blx__agent_fence_report(entry, service);
+	blx__agent_user_report(entry, tree, service);
 	blx__agent_outcome_report(entry, tree, step, service);
 	blx__service_assert_step(before, service);
 	POST(blx__host_foreign_field(before, service) == NULL);
@@ -525,6 +531,7 @@ static bool is_report_due(const struct blx__agent_entry *entry, const struct blx
 			       blx__agent_data_is_unreported(entry) ||
 			       blx__agent_files_are_unreported(entry) ||
 			       blx__agent_fence_is_unreported(entry) ||
+			       blx__agent_user_is_unreported(entry, tree) ||
 			       blx__agent_outcome_is_due(entry, tree) ||
 			       blx__agent_inputs_are_unreported(entry, tree)));
 }

@@ -24,10 +24,11 @@ struct blx__agent_call {
 	struct blx__agent_entry *entry; /* borrowed; it outlives the call */
 	struct blx__unit_call unit;
 	struct blx__unit_setup setup;
-	struct blx__service *service; /* owned; setup borrows from it */
-	const char **argv;            /* likewise */
-	uint8_t *inputs;              /* owned; setup borrows them */
-	int64_t sources_digest;       /* of these; 0: there is no secret or file */
+	struct blx__service *service;  /* owned; setup borrows from it */
+	const char **argv;             /* likewise */
+	char user[BLX__RUN_USER_SIZE]; /* setup borrows it */
+	uint8_t *inputs;               /* owned; setup borrows them */
+	int64_t sources_digest;        /* of these; 0: there is no secret or file */
 	int64_t epoch;
 	uint64_t began_ns;
 	bool busy;

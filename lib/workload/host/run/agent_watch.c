@@ -9,6 +9,7 @@
 #include "store/record/service/driver_name.h"
 #include "store/record/table/names.h"
 #include "store/record/table/words.h"
+#include "workload/host/run/agent_user.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -240,7 +241,8 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 	is_same_unit =
 		strcmp(unit, entry->unit) == 0 && strcmp(service->manager, entry->manager) == 0;
 	entry->watches_former = !is_same_unit || strcmp(program, entry->program) != 0 ||
-				strcmp(service->address, entry->address) != 0;
+				strcmp(service->address, entry->address) != 0 ||
+				blx__agent_user_differs(entry, service);
 	if (is_watched(entry, !entry->watches_former) &&
 		!(is_same_unit && blx__agent_parts_differ(entry, service))) {
 		entry->has_former_unit = !is_same_unit;
@@ -261,6 +263,7 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 	if (!entry->watches_former) {
 		(void)snprintf(entry->program, sizeof entry->program, "%s", program);
 		memcpy(entry->address, service->address, sizeof entry->address);
+		blx__agent_user_watch(entry, service);
 	}
 	agent->units_due = true;
 	if (blx__agent_parts_take(entry, service)) {
