@@ -14,7 +14,7 @@ ops_sources += files('daemon/start_limit.c', 'doctor/findings_failover.c')
 ops_sources += files('daemon/recorder.c', 'daemon/temporary.c', 'daemon/trim.c', 'daemon/watchdog.c')
 ops_sources += files('dashboard/board.c', 'dashboard/dashboard.c', 'dashboard/panels.c')
 ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 'doctor/findings_backup.c',
-  'doctor/findings_data.c', 'doctor/findings_list.c',
+  'doctor/findings_data.c', 'doctor/findings_list.c', 'doctor/findings_users.c',
   'doctor/findings_host.c', 'doctor/findings_locked.c', 'doctor/findings_modules.c',
   'doctor/findings_fence_agent.c',
   'doctor/findings_pending.c', 'doctor/findings_stay.c', 'doctor/findings_storage.c',

@@ -18,7 +18,8 @@ VERBS = {part.title: part for page in commands.read() for part in page.parts if 
 NOUNS = {title.split()[0] for title in VERBS}
 COMMON = {"--help": False, "--timeout": True, "--socket": True, "--credentials": True, "--dev": False, "-o": True}
 SUBJECTS = {"NAME", "NODE", "UNIT", "ID", "PATH", "GROUP"}
-CHOICES = {"CHECK", "COLOCATION", "DIRECTORY", "FILE", "IP", "LIMIT", "MEMBER", "NODES", "OTHER", "SOURCE", "TIME"}
+CHOICES = {"CHECK", "COLOCATION", "DIRECTORY", "FILE", "IP", "LIMIT", "MEMBER", "NODES", "OTHER", "SOURCE", "TIME",
+           "USER"}
 # The code of these verbs requires the option.
 NEEDED = {"svc migrate": "--to", "vm migrate": "--to", "vm copy-disks": "--to", "svc can-run": "--node"}
 LITERAL = r'"(?:\\.|[^"\\\n])*"'

@@ -282,6 +282,17 @@ static const struct {
 	[LIST_FORBIDS] = {"allow-list",
 		"Run \"blixard node allow\" as root on that host, to add the missing lines. If "
 		"they were removed on purpose, stop the unit there by hand, or change the check."},
+	[LIST_HIDES] = {"allow-list",
+		"In the list of that host, write the user that you mean on the earlier line, or "
+		"remove that line. Then restart what runs by it. \"blixard node check-list\" "
+		"there shows all such lines."},
+	[USERS_DIFFER] = {"user",
+		"Give the deployment a user: \"blixard deploy set NAME --user USER\". For an "
+		"installed unit, set the same User= on all nodes, and restart the deployment. A "
+		"rollout that changes the user needs nothing."},
+	[USER_IDS_DIFFER] = {"user",
+		"This matters only if the copies share files. To get the cluster's id, drain that "
+		"node, remove the account with \"userdel\", and give its files to the new one."},
 	[UNIT_FILES] = {"unit-files",
 		"Compare \"systemctl cat UNIT\" on the nodes. Install the same files on all of "
 		"them, and run \"systemctl daemon-reload\" there as root."},

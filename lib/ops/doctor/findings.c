@@ -23,6 +23,7 @@
 #include "ops/doctor/findings_storage.h"
 #include "ops/doctor/findings_unfenceable.h"
 #include "ops/doctor/findings_units.h"
+#include "ops/doctor/findings_users.h"
 #include "ops/doctor/reach.h"
 #include "ops/doctor/scrape.h"
 #include "ops/doctor/runners.h"
@@ -656,6 +657,7 @@ static void check_services(struct exam *exam)
 		check_each(exam, "nodes", blx__findings_check_drain);
 		check_each(exam, "deployments", blx__findings_check_deployment);
 		blx__findings_check_endpoints(exam);
+		blx__findings_check_users(exam);
 		check_each(exam, "units", blx__findings_check_lacks);
 		check_each(exam, "reports", blx__findings_check_fitness);
 		check_each(exam, "reports", blx__findings_check_reset);

@@ -63,6 +63,10 @@ void blx__findings_check_lists(struct exam *exam)
 			blx__exam_add(exam, CRITICAL, LIST_BROKEN,
 				"the allow list of %s is broken: %s", node, fault);
 		}
+		if (blx__field_string(report, "list_hidden")[0] != '\0') {
+			blx__exam_add(exam, WARNING, LIST_HIDES, "in the allow list of %s, %s",
+				node, blx__field_string(report, "list_hidden"));
+		}
 		check_services(exam, node, report);
 	}
 }

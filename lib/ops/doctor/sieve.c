@@ -14,6 +14,7 @@
 #include "ops/doctor/findings_dns.h"
 #include "ops/doctor/findings_ports.h"
 #include "ops/doctor/findings_serving.h"
+#include "ops/doctor/findings_users.h"
 #include "ops/doctor/sources.h"
 #include "ops/doctor/survey_site.h"
 #include "ops/doctor/unmet.h"
@@ -24,7 +25,8 @@
 struct copies {
 	char deployment[BLX_NAME_SIZE];
 	bool is_any_kept;
-	json_t *serving; /* owned; one that has an endpoint, by its name */
+	json_t *serving;    /* owned; one that has an endpoint, by its name */
+	json_t *first_user; /* owned; likewise the first that has a user */
 };
 
 struct sieve {
@@ -140,7 +142,25 @@ static void sieve_end_copies(struct sieve *sieve)
 		sieve->has_failed = true;
 	}
 	(void)json_object_clear(copies->serving);
-	*copies = (struct copies){.serving = copies->serving};
+	(void)json_object_clear(copies->first_user);
+	*copies = (struct copies){.serving = copies->serving, .first_user = copies->first_user};
+}
+
+/* For findings_users.c. Returns whether the copy has another user than the first, and keeps that.
+ */
+static bool sieve_note_user(struct sieve *sieve, const char *name, json_t *copy)
+{
+	void *first = json_object_iter(sieve->copies.first_user);
+
+	if (first == NULL) {
+		sieve_add(sieve, sieve->copies.first_user, name, copy);
+		return false;
+	}
+	if (!blx__findings_users_differ(json_object_iter_value(first), copy)) {
+		return false;
+	}
+	sieve_add(sieve, sieve->kept, json_object_iter_key(first), json_object_iter_value(first));
+	return true;
 }
 
 static void sieve_service(struct sieve *sieve, const char *name, json_t *service)
@@ -154,7 +174,7 @@ static void sieve_service(struct sieve *sieve, const char *name, json_t *service
 		sieve_end_copies(sieve);
 		memcpy(copies->deployment, served, strlen(served) + 1);
 	}
-	if (is_kept) {
+	if ((has(service, "user") && sieve_note_user(sieve, name, service)) || is_kept) {
 		sieve_add(sieve, sieve->kept, name, service);
 		sieve->has_vm = sieve->has_vm || has(service, "vm");
 		copies->is_any_kept = copies->is_any_kept || served != name;
@@ -216,6 +236,7 @@ int blx__sieve_services(struct verdicts *verdicts, summary_page_cb *on_page, voi
 		.reported = json_object(),
 		.folded = json_object(),
 		.copies.serving = json_object(),
+		.copies.first_user = json_object(),
 		.on_page = on_page,
 		.data = data};
 	struct taken_ports ports = {0};
@@ -231,5 +252,6 @@ int blx__sieve_services(struct verdicts *verdicts, summary_page_cb *on_page, voi
 	json_decref(sieve.reported);
 	json_decref(sieve.folded);
 	json_decref(sieve.copies.serving);
+	json_decref(sieve.copies.first_user);
 	return rv;
 }

@@ -2,6 +2,7 @@
 #include "ops/doctor/summary.h"
 
 #include "core/base/error.h"
+#include "core/base/user_id.h"
 #include "ops/base/json.h"
 #include "ops/base/pager.h"
 #include "ops/base/utc.h"
@@ -253,6 +254,19 @@ static void derive_data(struct reader *reader, const blx_record *record)
 	blx_free(data_json);
 }
 
+/* Only copies are compared. One that is about to stop may be of a former version. */
+static void derive_user(struct reader *reader, const blx_record *record, bool is_copy)
+{
+	const char *user = is_copy ? blx_record_text(record, "seen_user") : NULL;
+	bool runs = user != NULL && user[0] != '\0' &&
+		    blx_record_integer(record, "seen") == BLX_SERVICE_RUNNING &&
+		    blx_record_integer(record, "withdrawn") != 1;
+
+	set_string(reader, "user", runs ? user : NULL);
+	set_flag(reader, "has_local_user",
+		runs && blx_record_integer(record, "seen_uid") < BLX__USER_ID_FIRST);
+}
+
 /* Flags stand for values that would make most summaries differ. */
 static void derive_fields(struct reader *reader, const char *name, const blx_record *record)
 {
@@ -266,6 +280,7 @@ static void derive_fields(struct reader *reader, const char *name, const blx_rec
 	set_flag(reader, "is_vip", is_vip);
 	set_flag(reader, "is_job", has_age && blx_record_integer(record, "job_state") != 0);
 	derive_data(reader, record);
+	derive_user(reader, record, is_copy && !is_vip);
 	set_flag(reader, "has_ports", has_ports(reader, record));
 	set_flag(reader, "has_guest_address", is_vm && has_string(record, "guest_address"));
 	/* Whether it was ever started. */

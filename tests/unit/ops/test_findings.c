@@ -687,6 +687,20 @@ Test(findings, a_list_that_is_broken_or_forbids_what_runs_is_critical)
 	assert_finds(LISTS("a", "'unchecked': ['s', 7]"), "");
 }
 
+#define COPIES(a, b)                                                                               \
+	survey_with("", "",                                                                        \
+		"{'services': {'app.1': {'is_copy': true, " a "}, 'app.2': {'is_copy': true, " b   \
+		"},"                                                                               \
+		" 'other.1': {'is_copy': true, 'user': 'other'}, 'app.3': {'is_copy': true}}}")
+
+Test(findings, copies_with_other_users_and_hidden_lines_are_named)
+{
+	assert_finds(COPIES("'user': 'app'", "'user': 'app'"), "");
+	assert_finds(COPIES("'user': 'app'", "'user': 'root', 'has_local_user': true"), "user");
+	assert_finds(COPIES("'user': 'app'", "'user': 'app', 'has_local_user': true"), "user");
+	assert_finds(LISTS("a", "'list_hidden': 'line 1 hides line 2'"), "allow-list");
+}
+
 Test(findings, a_runner_that_is_not_the_defined_or_the_booted_one_is_found)
 {
 	static const char *const cases[][3] = {{"b", "'hash': '1'", ""},
