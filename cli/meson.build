@@ -26,7 +26,7 @@ cli_verbs = files('acl/acl.c', 'apply/apply.c', 'apply/content.c', 'bench/bench.
   'node/node_list.c', 'node/node_run.c', 'node/nodes.c', 'place/place.c',
   'place/reservation.c', 'pool/pools.c', 'region/region_diff.c', 'region/region_pairs.c', 'region/regions.c',
   'setup/address.c', 'setup/config.c', 'setup/dns.c', 'setup/files.c', 'setup/host.c',
-  'setup/invitation.c', 'setup/key.c', 'setup/member.c', 'setup/setup.c', 'setup/undo.c',
+  'setup/invitation.c', 'setup/key.c', 'setup/list.c', 'setup/member.c', 'setup/setup.c', 'setup/undo.c',
   'secret/secrets.c', 'shard/shard_status.c', 'shard/shards.c', 'shell/complete.c', 'shell/completion.c',
   'shell/offer.c', 'shell/shell.c', 'snapshot/snapshot.c', 'sql/sql.c', 'status/board.c', 'status/doctor.c',
   'status/ls.c', 'status/named.c',

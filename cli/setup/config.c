@@ -126,9 +126,11 @@ static void ensure_list(struct setup *setup)
 		if (access(in_force, F_OK) != 0) {
 			file_add_line(setup, LIST_INSTALLED, "# What the cluster may run here.", 0);
 		}
-		setup_note(setup,
-			"This host allows no unit yet. Run \"blixard node allow SITE-FILE\" "
-			"here, or repeat setup with --trust-cluster.");
+		if (!opt_flag(&setup->ctx->args, OPT_COPY_LIST)) {
+			setup_note(setup, "This host allows no unit yet. Run \"blixard node allow "
+					  "SITE-FILE\" "
+					  "here, or repeat setup with --trust-cluster.");
+		}
 	}
 }
 

@@ -131,6 +131,30 @@ void file_add_line(struct setup *setup, const char *path, const char *line, unsi
 	file_write(setup, path, text, flags);
 }
 
+void file_add_lines(struct setup *setup, const char *path, const json_t *lines)
+{
+	const char *text = file_read(setup, path);
+	const char *before = text != NULL ? text : CREATED;
+	bool is_open = before[0] != '\0' && before[strlen(before) - 1] != '\n';
+	size_t size = strlen(before) + sizeof "\n";
+	bool writes = false;
+	char *all;
+	char *end;
+
+	FOREACH_ITEM (line, lines) {
+		size += json_string_length(line) + strlen(SETUP_COMMENT "\n");
+	}
+	all = ctx_alloc(setup->ctx, size);
+	end = stpcpy(stpcpy(all, before), is_open ? "\n" : "");
+	FOREACH_ITEM (line, lines) {
+		writes = setup_change(setup, "add to %s: %s", path, json_string_value(line));
+		end = stpcpy(stpcpy(end, json_string_value(line)), SETUP_COMMENT "\n");
+	}
+	if (writes) {
+		file_write(setup, path, all, 0);
+	}
+}
+
 /* Returns the text without the lines that setup has added. An editor may have changed their ends.
  */
 static const char *text_without_added(struct setup *setup, const char *text)

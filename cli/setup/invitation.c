@@ -105,8 +105,8 @@ const char *invitation_create(struct setup *setup)
 			"This host lacks the key for secrets, so its line does too. For a "
 			"host that runs services, take the line of one that does.");
 	}
-	return ctx_format(ctx, "echo %s%s%s %s%s%s | %sblixard setup --join%s", quote,
+	return ctx_format(ctx, "echo %s%s%s %s%s%s | %sblixard setup --join%s%s", quote,
 		setup->address, quote, key != NULL ? key : "", key != NULL ? " " : "",
 		KEEP(ctx, token), getenv("SUDO_USER") != NULL ? "sudo " : "",
-		config_trusts_cluster(setup) ? " --trust-cluster" : "");
+		config_trusts_cluster(setup) ? " --trust-cluster" : "", list_offer(setup));
 }

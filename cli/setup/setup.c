@@ -8,7 +8,7 @@
 static void check_options(const struct ctx *ctx)
 {
 	static const struct opt_name *const not_with_undo[] = {
-		OPT_JOIN, OPT_NAME, OPT_ADDRESS, OPT_TRUST_CLUSTER, OPT_VOTER_ONLY};
+		OPT_JOIN, OPT_NAME, OPT_ADDRESS, OPT_TRUST_CLUSTER, OPT_COPY_LIST, OPT_VOTER_ONLY};
 
 	for (size_t i = 0; i < COUNT(not_with_undo); i++) {
 		arg_exclude(ctx, OPT_UNDO, not_with_undo[i]);
@@ -57,6 +57,7 @@ static void plan(struct setup *setup)
 		"--voter-only is for a host that joins; begin on a host that runs services, and "
 		"add "
 		"the option to the line that it prints");
+	list_check_option(setup);
 	config_choose_services(setup);
 	if (ctx->client != NULL) {
 		take_current_address(setup, status_try(ctx));
@@ -103,6 +104,7 @@ static const char *set_up(struct setup *setup)
 	}
 	ctx_restart(setup->ctx);
 	key_ensure(setup);
+	list_copy(setup);
 	return setup->is_dry || setup->invitation.token != NULL ? NULL : invitation_create(setup);
 }
 

@@ -106,6 +106,8 @@ json_t *file_words(struct setup *setup, const char *path, const char *key);
 bool file_has(struct setup *setup, const char *path, const char *key, const char *word);
 /* Creates the file if necessary. */
 void file_add_line(struct setup *setup, const char *path, const char *line, unsigned flags);
+/* Appends an array of strings in one write. */
+void file_add_lines(struct setup *setup, const char *path, const json_t *lines);
 bool file_has_added_lines(struct setup *setup, const char *path);
 /* Also removes a file that file_add_line() has created, if nothing else is in it. */
 void file_remove_lines(struct setup *setup, const char *path);
@@ -162,6 +164,15 @@ void invitation_read(struct setup *setup);
 void invitation_complete(struct setup *setup);
 /* Returns a new line for other hosts. The member's previous one stops working. */
 const char *invitation_create(struct setup *setup);
+
+/* ---- list.c: --copy-list ---- */
+
+/* Returns the option for the join line, after a blank. Empty: this host's list has no line
+ * "program". */
+const char *list_offer(struct setup *setup);
+void list_check_option(struct setup *setup);
+/* Adds the lines that the option names. Needs the member. */
+void list_copy(struct setup *setup);
 
 /* ---- member.c ---- */
 
