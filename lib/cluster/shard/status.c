@@ -371,43 +371,42 @@ void blx__shards_answer_locate(struct blx__shards *shards, struct blx__request *
 	blx__request_finish_buf(request, 0, &body);
 }
 
-/* Counts the groups with services whose replica here is outdated or missing. */
-static int count_outdated(const struct blx__shards *shards, bool must_have_leader)
+/* Returns whether the group has services, and its replica here is outdated or missing. */
+static bool is_outdated(const struct blx__shards *shards, unsigned group)
 {
-	int count = 0;
+	const struct blx__replica *replica = blx__shards_replica(shards, group);
 
-	for (unsigned i = 1; shards->map != NULL && i < BLX__GROUPS_MAX; i++) {
-		const struct blx__replica *replica = blx__shards_replica(shards, i);
-
-		count += blx__shard_map_has(shards->map, i) &&
-			 blx__shard_map_has_services(shards->map, i) &&
-			 (!must_have_leader || leader_of(shards, i) != 0) &&
-			 (replica == NULL ||
-				 blx__currency_is_outdated(blx__group_currency(replica->group)));
-	}
-	return count;
+	return group != BLX__SYSTEM_GROUP && blx__shard_map_has_services(shards->map, group) &&
+	       (replica == NULL || blx__currency_is_outdated(blx__group_currency(replica->group)));
 }
 
 json_t *blx__shards_summary(const struct blx__shards *shards)
 {
 	const struct blx__shard_map *map = shards->map;
 	int leaderless = 0;
+	int outdated = 0;
+	int lagging = 0;
 	int groups = 0;
 	int led = 0;
 	unsigned i;
 
 	for (i = 0; map != NULL && i < BLX__GROUPS_MAX; i++) {
 		if (blx__shard_map_has(map, i)) {
+			uint64_t leader = leader_of(shards, i);
+			bool is_old = is_outdated(shards, i);
+
 			groups++;
-			leaderless += leader_of(shards, i) == 0;
-			led += leader_of(shards, i) == blx__group_own_id(shards->system);
+			leaderless += leader == 0;
+			led += leader == blx__group_own_id(shards->system);
+			outdated += is_old;
+			lagging += is_old && leader != 0;
 		}
 	}
 	return json_pack("{s:I, s:i, s:i, s:i, s:i, s:i, s:b, s:i, s:i, s:I}", "map_version",
 		(json_int_t)(map != NULL ? map->version : 0), "prefixes",
 		map != NULL ? (int)map->count : 0, "groups", groups, "leaderless", leaderless,
 		"replicas", (int)blx__shards_count(shards), "led", led, "moving",
-		map != NULL && map->move.id != 0, "outdated", count_outdated(shards, false),
-		"lagging", count_outdated(shards, true), "outdated_after_ms",
+		map != NULL && map->move.id != 0, "outdated", outdated, "lagging", lagging,
+		"outdated_after_ms",
 		(json_int_t)blx__currency_limit_ms(blx__group_currency(shards->system)));
 }

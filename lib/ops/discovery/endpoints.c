@@ -86,19 +86,24 @@ const char *blx__node_host(const char *name, const json_t *labels, const json_t 
 	return blx__is_plain_host(ret_host) ? ret_host : "";
 }
 
+static int status_read(struct resolver *resolver, uint32_t timeout_ms, blx_error *error)
+{
+	int rv;
+
+	blx__resolver_finish(resolver);
+	rv = blx__status_read(resolver->client, timeout_ms, &resolver->status, error);
+	resolver->status_ms = blx__timeout_clock_ms();
+	return rv;
+}
+
 static int status_refresh(struct search *search)
 {
 	struct resolver *resolver = search->resolver;
-	int rv = 0;
 
-	if (resolver->status == NULL ||
-		blx__timeout_clock_ms() - resolver->status_ms > STATUS_KEPT_MS) {
-		blx__resolver_finish(resolver);
-		rv = blx__status_read(resolver->client, read_opts(search)->timeout_ms,
-			&resolver->status, search->error);
-		resolver->status_ms = blx__timeout_clock_ms();
-	}
-	return rv;
+	return resolver->status == NULL ||
+			       blx__timeout_clock_ms() - resolver->status_ms > STATUS_KEPT_MS
+		       ? status_read(resolver, read_opts(search)->timeout_ms, search->error)
+		       : 0;
 }
 
 /* Puts the address of a node into search->addresses, if the node has a record. */
@@ -133,6 +138,7 @@ static int staleness_refresh(struct search *search)
 {
 	struct resolver *resolver = search->resolver;
 	uint32_t half_ms = read_opts(search)->timeout_ms / 2 + 1;
+	uint32_t check_ms = half_ms < CHECK_MS ? half_ms : CHECK_MS;
 	int rv = 0;
 
 	if (search->opts.consistency == BLX_READ_LINEARIZABLE) {
@@ -140,13 +146,10 @@ static int staleness_refresh(struct search *search)
 	}
 	if (blx__timeout_clock_ms() >= resolver->staleness_until_ms) {
 		resolver->staleness.size = sizeof resolver->staleness;
-		(void)blx_staleness_get(resolver->client, NULL,
-			half_ms < CHECK_MS ? half_ms : CHECK_MS, &resolver->staleness, NULL);
+		(void)blx_staleness_get(
+			resolver->client, NULL, check_ms, &resolver->staleness, NULL);
 		/* The status says whether the groups of sharded services need a check. */
-		blx__resolver_finish(resolver);
-		(void)blx__status_read(resolver->client, half_ms < CHECK_MS ? half_ms : CHECK_MS,
-			&resolver->status, NULL);
-		resolver->status_ms = blx__timeout_clock_ms();
+		(void)status_read(resolver, check_ms, NULL);
 		resolver->staleness_until_ms = resolver->status_ms + STATUS_KEPT_MS;
 	}
 	if (resolver->staleness.host_lease_expired) {
