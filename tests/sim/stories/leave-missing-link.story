@@ -8,9 +8,7 @@ ok
 ok
 > run 8000
 > cut B C
-> run 3000
-> group leader A 3
-B
+> until group leader A 3 = B
 > remove B A
 ok
 > group voters A 2

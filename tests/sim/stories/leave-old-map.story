@@ -23,9 +23,11 @@ ABCD
 > group leader B 1
 A
 
-# The request ends with a restart of A, so D stays in the cluster, and runs.
+# The request ends with a restart of A, so D stays in the cluster, and runs. Only B has the links
+# to lead the group next.
 
 > cut A CD
+> cut C D
 > later remove D A
 > until group leavers B 1 = D
 > restart A 1
@@ -33,6 +35,7 @@ A
 > leaving A
 D is leaving, and all groups have given it up; repeat its removal within 10 min, or it gets replicas again
 > kill A
+> mend
 > run 3000
 > group voters C 1
 ABC
