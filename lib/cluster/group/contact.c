@@ -43,6 +43,9 @@ void blx__contact_note(struct blx__group *group, uint64_t now_ns)
 
 	if (is_gap(group, heard_ns, now_ns)) {
 		open_gap(group, heard_ns, now_ns);
+	} else if (heard_ns == 0 && !blx__group_is_leader(group)) {
+		/* The first heartbeat may have waited ever since the replica was opened. */
+		open_gap(group, group->contact.resumed_ns, now_ns);
 	}
 	/* A full barrier would wait for the cache miss at each sleeping replica. */
 	atomic_store_explicit(&group->heard_ns, now_ns, memory_order_release);

@@ -340,8 +340,10 @@ uint32_t __wrap_blx__format(void)
 
 void __wrap_blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame *frame)
 {
-	if (!current_host()->lags || frame->id == BLX__SYSTEM_GROUP || frame->len == 0 ||
-		*(const uint8_t *)frame->payload != RAFT_IO_APPEND_ENTRIES) {
+	const struct host *host = current_host();
+
+	if (!(frame->id == BLX__SYSTEM_GROUP ? host->lags_in_system : host->lags) ||
+		frame->len == 0 || *(const uint8_t *)frame->payload != RAFT_IO_APPEND_ENTRIES) {
 		__real_blx__io_on_frame(io, from, frame);
 	}
 }

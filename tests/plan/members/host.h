@@ -50,6 +50,7 @@ struct host {
 	bool stops_slowly;   /* the process runs until twice its stop timeout has passed */
 	bool is_unreachable; /* systemd and the guard are, as without blixard-agentd */
 	bool lags;           /* the member gets entries only of the system group */
+	bool lags_in_system; /* the same for group 0 */
 	bool shuts_down;     /* systemd stops the unit and the member */
 };
 

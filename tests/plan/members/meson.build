@@ -9,6 +9,6 @@ foreach name : ['clone', 'clone-in-shutdown', 'clone-of-shutdown', 'clone-sharde
     'crash-reboot', 'eviction-ends', 'hidden-boot-id', 'lagging-host', 'reboot', 'reboot-of-all', 'rise-to-boots',
     'shorter-lease-lapse', 'shorter-lease-restart', 'shutdown-after-start', 'stop-of-member',
     'suspension', 'old-heartbeats', 'outdated-group', 'ready-over-elections', 'silent-manager',
-    'suspended-group', 'suspended-reader']
+    'suspended-group', 'suspended-reader', 'old-first-heartbeat']
   test('plan-members-' + name, plan_members, args: [files(name + '.story')], suite: 'unit')
 endforeach

@@ -399,8 +399,14 @@ static void lag(char **args)
 	host_of(args[0])->lags = true;
 }
 
+static void lag_in_system(char **args)
+{
+	host_of(args[0])->lags_in_system = true;
+}
+
 static void catch_up(char **args)
 {
+	host_of(args[0])->lags_in_system = false;
 	host_of(args[0])->lags = false;
 }
 
@@ -422,6 +428,7 @@ static const struct script_command phrases[] = {
 	{"when the member of * is upgraded to version *", upgrade_member},
 	{"when the member of * loses its systemd", lose_systemd},
 	{"when the replicas on * lag", lag},
+	{"when the replica of group 0 on * lags", lag_in_system},
 	{"when the replicas on * catch up", catch_up},
 	{"when host * is suspended for * ms", suspend},
 	{"when host * shuts down", shut_down},
