@@ -138,6 +138,16 @@ bool sim_stage_query_group(struct sim_stage *stage, const char *query,
 
 	PRE(number < BLX__GROUPS_MAX);
 
+	if (strcmp(query, "led") == 0) {
+		unsigned led = 0;
+
+		for (unsigned i = 1; i <= number; i++) {
+			replica = blx__shards_replica(shards, i);
+			led += replica != NULL && blx__group_is_leader(replica->group);
+		}
+		(void)snprintf(stage->answer, stage->answer_size, "%u", led);
+		return true;
+	}
 	replica = blx__shards_replica(shards, number);
 	if (strcmp(query, "wanted") == 0) {
 		set = shards->map != NULL ? shards->map->groups[number].wanted : set;

@@ -435,12 +435,12 @@ static uint64_t led_by(const struct look *look, const struct weights *weights, u
 	return sum;
 }
 
-/* The leader of a group with services schedules them. */
+/* The leader of a group with services schedules them. A full member stores no entries. */
 static bool may_lead(const struct look *look, unsigned number, uint64_t id)
 {
 	const struct blx__holder_facts *member = member_of(look, id);
 
-	return is_ready(member) &&
+	return is_ready(member) && !member->is_full &&
 	       !(member->lacks_scheduler && blx__shard_map_has_services(look->map, number));
 }
 
@@ -465,7 +465,7 @@ static unsigned plan_rank(const struct look *look, unsigned number)
 	for (i = 0; i < group->wanted.count; i++) {
 		const struct blx__holder_facts *member = member_of(look, group->wanted.ids[i]);
 
-		if (is_ready(member)) {
+		if (is_ready(member) && !member->is_full) {
 			candidates[count++] = (struct blx__candidate){.id = member->id,
 				.rank = member->ranks[number],
 				.standing = member->standing};

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/shard/planner.h"
 
+#include "cluster/group/io/disk.h"
 #include "cluster/group/membership/changes.h"
 #include "cluster/group/version.h"
 #include "cluster/shard/errand.h"
@@ -9,6 +10,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "store/machine/region/region.h"
+#include "store/record/cluster/settings.h"
 #include "store/record/cluster/zone.h"
 
 #include <string.h>
@@ -105,9 +107,31 @@ static bool has_role(const struct blx__shards *shards, const struct blx__member 
 	       (member->role == BLX__LEARNER && shards->settings.has_learners);
 }
 
+/* Returns whether the member's disk is full, or has not had space for leader.stable_after since. So
+ * a disk that fills and empties again and again moves leadership only once. */
+static bool note_full(struct blx__shards *shards, uint64_t id)
+{
+	bool is_full = blx__disk_is_full(shards->system, id);
+	size_t oldest = 0;
+	size_t i = 0;
+
+	for (; i < BLX__MEMBERS_MAX && shards->full[i].id != 0 && shards->full[i].id != id; i++) {
+		oldest = shards->full[i].seen_ns < shards->full[oldest].seen_ns ? i : oldest;
+	}
+	i = i < BLX__MEMBERS_MAX ? i : oldest;
+	if (is_full) {
+		shards->full[i].id = id;
+		shards->full[i].seen_ns = now_of(shards);
+	}
+	return shards->full[i].id == id &&
+	       now_of(shards) - shards->full[i].seen_ns <
+		       blx__setting_of(
+			       blx__group_inside(shards->system).tree, BLX__SETTING_STABLE_AFTER);
+}
+
 /* A new leader gives each member its full time. */
 static struct blx__holder_facts facts_of(
-	const struct blx__shards *shards, const struct blx__member *member)
+	struct blx__shards *shards, const struct blx__member *member)
 {
 	uint64_t heard_ns = blx__peers_heard_ns(blx__group_info(shards->system)->peers, member->id);
 	uint64_t since_ns = heard_ns > shards->leads_since_ns ? heard_ns : shards->leads_since_ns;
@@ -115,6 +139,7 @@ static struct blx__holder_facts facts_of(
 		.may_hold = has_role(shards, member) && !is_leaving(shards, member->id),
 		.is_demoted = !has_role(shards, member),
 		.is_up = blx__group_reaches(shards->system, member->id),
+		.is_full = note_full(shards, member->id),
 		.lacks_scheduler = blx__peers_lacks_scheduler(
 			blx__group_info(shards->system)->peers, member->id)};
 

@@ -325,15 +325,19 @@ static bool may_follow_map(const struct blx__replica *replica)
 	       shards->map->version >= blx__group_inside(replica->group).holdings->map_floor;
 }
 
-/* A full member's replica of group 0 stands still, so it learns of no new map, and not that its
- * services must move. No write to their group would then make it hand over. */
+/* The planner takes leadership from a full member. But that member's replica of group 0 is stalled,
+ * so it learns only that a newer map exists, and not which successor the map names. */
 static bool give_way_if_full(struct blx__replica *replica)
 {
+	const struct blx__shards *shards = replica->shards;
 	struct blx__group *group = replica->group;
+	uint64_t own = blx__group_own_id(group);
 	char names[256];
 	uint64_t id;
 
-	if (!blx__disk_is_full(group, blx__group_own_id(group)) ||
+	if (!blx__disk_is_full(group, own) ||
+		(blx__shards_map_is_current(shards) &&
+			shards->map->groups[replica->number].leader == own) ||
 		blx__disk_majority_is_full(group, names, sizeof names)) {
 		return false;
 	}
