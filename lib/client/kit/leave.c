@@ -5,14 +5,10 @@
 #include "core/base/opts.h"
 
 #include <jansson.h>
-#include <poll.h>
 #include <stdbool.h>
 #include <string.h>
 
 #define DRAIN_MS 60000
-
-/* The interval of checks whether another member leads, and of tries to remove this one. */
-#define POLL_MS 50
 
 struct leave {
 	blx_client *client;
@@ -98,40 +94,56 @@ static enum verdict ask_leader(const struct leave *leave, const json_t *status)
 	return verdict;
 }
 
+struct others {
+	unsigned voters;
+	unsigned connected; /* of these */
+};
+
+static struct others count_others(const struct leave *leave, const json_t *status)
+{
+	struct others others = {.voters = 0};
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "members"), i, member)
+	{
+		if (field_is(member, "role", "voter") && !field_is(member, "name", leave->name)) {
+			others.voters++;
+			others.connected += json_is_true(json_object_get(member, "connected"));
+		}
+	}
+	return others;
+}
+
+static int check_successor(const struct leave *leave, const json_t *status, blx_error *error)
+{
+	return !field_is(status, "role", "voter") || count_others(leave, status).voters > 0
+		       ? 0
+		       : blx__error_set(error, BLX_EINVAL,
+				 "no other voter can take over from %s; start or add one first",
+				 leave->name);
+}
+
 /* A member that must stay should keep its services, so this comes before the drain. Without the
  * leader's verdict, the member's own links decide. */
 static int check_majority(const struct leave *leave, const json_t *status, blx_error *error)
 {
-	const char *name = leave->name;
-	const json_t *member;
+	struct others others = count_others(leave, status);
 	enum verdict verdict;
-	unsigned voters = 0;
-	unsigned connected = 0;
-	size_t i;
 
-	if (!field_is(status, "role", "voter")) {
-		return 0;
-	}
-	json_array_foreach(json_object_get(status, "members"), i, member)
-	{
-		if (field_is(member, "role", "voter") && !field_is(member, "name", name)) {
-			voters++;
-			connected += json_is_true(json_object_get(member, "connected"));
-		}
-	}
-	if (voters == 0) {
-		return blx__error_set(error, BLX_EINVAL,
-			"no other voter can take over from %s; start or add one first", name);
+	if (!field_is(status, "role", "voter") || others.voters == 0) {
+		return check_successor(leave, status, error);
 	}
 	verdict = ask_leader(leave, status);
-	if (verdict == VERDICT_MAY_LEAVE || (verdict == VERDICT_NONE && 2 * connected > voters)) {
+	if (verdict == VERDICT_MAY_LEAVE ||
+		(verdict == VERDICT_NONE && 2 * others.connected > others.voters)) {
 		return 0;
 	}
 	return blx__error_set(error, BLX_ENOQUORUM,
 		"the cluster would lose its majority: without %s, no voter reaches %u of the %u "
 		"remaining voters; bring the missing voters back or remove them first, or use the "
 		"option force",
-		name, voters / 2 + 1, voters);
+		leave->name, others.voters / 2 + 1, others.voters);
 }
 
 static int drain_node(struct leave *leave, blx_error *error)
@@ -149,63 +161,19 @@ static int drain_node(struct leave *leave, blx_error *error)
 	return rv;
 }
 
-static int wait_for_other_leader(const struct leave *leave, blx_error *error)
+/* A leader hands over by itself once it has admitted its removal, so a refusal moves nothing. */
+static int remove_member(const struct leave *leave, const json_t *status, blx_error *error)
 {
-	for (;;) {
-		json_t *status;
-		int rv = read_status(leave, &status, error);
-		bool is_other =
-			!field_is(status, "leader", "") && !field_is(status, "leader", leave->name);
-
-		json_decref(status);
-		if (rv != 0 || is_other) {
-			return rv;
-		}
-		if (left_ms(leave) <= POLL_MS) {
-			return blx__error_set(error, BLX_ETIMEOUT,
-				"leadership was transferred, but no new leader was seen in time; "
-				"%s is "
-				"still a member; try again",
-				leave->name);
-		}
-		(void)poll(NULL, 0, POLL_MS);
-	}
-}
-
-/* Reads the status again, because leadership may have changed during the drain. */
-static int step_down(const struct leave *leave, blx_error *error)
-{
-	json_t *status;
-	bool leads;
 	int rv;
 
 	begin_step(leave, BLX_LEAVE_TRANSFER);
-	rv = read_status(leave, &status, error);
-	leads = field_is(status, "state", "leader");
-	json_decref(status);
-	if (!leads) {
+	rv = check_successor(leave, status, error);
+	if (rv != 0) {
 		return rv;
 	}
-	rv = blx_leader_transfer(leave->client, NULL, left_ms(leave), error);
-	return rv != 0 ? rv : wait_for_other_leader(leave, error);
-}
-
-/* Waits for another change, such as this member's own promotion just after its join. A new try gets
- * at least half of the time, so that it ends with its cause and not with a bare timeout. */
-static int remove_member(const struct leave *leave, blx_error *error)
-{
-	uint32_t least_ms = left_ms(leave) / 2 + POLL_MS;
-
 	begin_step(leave, BLX_LEAVE_REMOVE);
-	for (;;) {
-		int rv = (leave->opts.force ? blx_member_force_remove : blx_member_remove)(
-			leave->client, leave->name, left_ms(leave), error);
-
-		if ((rv != BLX_ECHANGING && rv != BLX_EBUSY) || left_ms(leave) < least_ms) {
-			return rv;
-		}
-		(void)poll(NULL, 0, POLL_MS);
-	}
+	return (leave->opts.force ? blx_member_force_remove : blx_member_remove)(
+		leave->client, leave->name, left_ms(leave), error);
 }
 
 static int run_steps(struct leave *leave, const json_t *status, blx_error *error)
@@ -220,8 +188,7 @@ static int run_steps(struct leave *leave, const json_t *status, blx_error *error
 		rv = check_majority(leave, status, error);
 		rv = rv != 0 || leave->drain == NULL ? rv : drain_node(leave, error);
 	}
-	rv = rv != 0 ? rv : step_down(leave, error);
-	return rv != 0 ? rv : remove_member(leave, error);
+	return rv != 0 ? rv : remove_member(leave, status, error);
 }
 
 int blx__leave(blx_client *client, const blx_leave_opts *opts, const struct blx__drain_calls *drain,

@@ -77,7 +77,8 @@ static void lead_change(struct blx__node *node, struct blx__request *request)
 
 static void lead_removal(struct blx__node *node, struct blx__request *request)
 {
-	if (!blx__successor_takes_over(node, request) &&
+	if (blx__removal_may_begin(&node->shards, request) &&
+		!blx__successor_takes_over(node, request) &&
 		blx__removal_admits(&node->shards, request)) {
 		blx__group_change(node->group, request);
 	}

@@ -2,6 +2,7 @@
 #include "cluster/shard/removal.h"
 
 #include "cluster/group/group.h"
+#include "cluster/group/membership/changes.h"
 #include "cluster/group/membership/majority.h"
 #include "cluster/group/version.h"
 #include "cluster/shard/planner.h"
@@ -106,9 +107,14 @@ void blx__removal_fail(const struct blx__shards *shards, struct blx__request *re
 	}
 }
 
+/* The request fails early enough for its answer to reach a member that has forwarded it. */
+static bool may_wait(const struct blx__request *request)
+{
+	return blx__request_left_ms(request) > request->timeout_ms / 8;
+}
+
 /* No replica moves for a removal that is refused, because the answer asks the operator to start
- * members. The request fails early enough for its answer to reach a member that has forwarded it.
- */
+ * members. */
 static void wait_for_group(
 	struct blx__shards *shards, struct blx__request *request, unsigned group, const char *name)
 {
@@ -128,11 +134,57 @@ static void wait_for_group(
 	} else if (blx__shards_is_leaderless(shards, group)) {
 		end_leaving(shards, id);
 	}
-	if (blx__request_left_ms(request) > request->timeout_ms / 8) {
+	if (may_wait(request)) {
 		blx__group_defer(system, request);
 	} else {
 		blx__removal_fail(shards, request, group, name);
 	}
+}
+
+/* A group that only seems leaderless, because this member lacks a link, is no obstacle for another
+ * leader. */
+static bool lacks_quorum(const struct blx__shards *shards, unsigned group)
+{
+	const struct blx__replicas *voters = &shards->reports[group].voters;
+	unsigned reached = 0;
+
+	for (unsigned i = 0; i < voters->count; i++) {
+		reached += blx__group_reaches(shards->system, voters->ids[i]);
+	}
+	return shards->reports[group].leader == 0 && voters->count > 0 &&
+	       2 * reached <= voters->count;
+}
+
+static bool awaits_change(struct blx__group *system, struct blx__request *request)
+{
+	if (!blx__changes_is_running(system) && blx__changes_are_committed(system)) {
+		return false;
+	}
+	if (may_wait(request)) {
+		blx__group_defer(system, request);
+	} else {
+		blx__request_fail(request, BLX_ECHANGING,
+			"another membership change has not ended in time; try again");
+	}
+	return true;
+}
+
+bool blx__removal_may_begin(struct blx__shards *shards, struct blx__request *request)
+{
+	struct blx__target target = {0};
+	unsigned group = 0;
+	uint64_t id;
+
+	(void)blx__target_decode(request->body, request->body_len, &target);
+	id = blx__group_member_id(shards->system, target.name);
+	if (id != 0 && !is_below_v6(shards)) {
+		group = find_holder(shards, id, target.is_forced);
+	}
+	if (group != 0 && lacks_quorum(shards, group)) {
+		wait_for_group(shards, request, group, target.name);
+		return false;
+	}
+	return !awaits_change(shards->system, request);
 }
 
 bool blx__removal_admits(struct blx__shards *shards, struct blx__request *request)

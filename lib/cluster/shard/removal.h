@@ -8,6 +8,10 @@
 
 #include "cluster/shard/shards.h"
 
+/* Returns whether leadership may move for this removal. Otherwise the request waits for another
+ * change of membership or for a group's quorum, or has failed. Call it before the next. */
+bool blx__removal_may_begin(struct blx__shards *shards, struct blx__request *request);
+
 /* Returns whether the member that the request names may be removed now. Otherwise the request waits
  * while the groups give that member up, or has failed. */
 bool blx__removal_admits(struct blx__shards *shards, struct blx__request *request);
