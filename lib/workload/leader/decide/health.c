@@ -54,6 +54,8 @@ struct blx__health_facts blx__health_facts_of(const struct blx__host *info)
 		.status = info->status,
 		.health = info->health,
 		.lease_fault_sum = sum_of(info->lease_fault),
+		.lagging_group = (unsigned)info->lagging_group,
+		.unconfirmed = info->unconfirmed != 0,
 		.gone = info->gone != 0,
 		.evicted = info->evicted != 0,
 		.draining = info->draining != 0};
@@ -73,11 +75,16 @@ static bool change_facts(const struct blx__health_limits *limits,
 	}
 	facts->lease_fault_sum = sum_of(fault_of(heard, facts));
 	facts->status = status_of(facts, unkept);
+	if (heard->attested != BLX__ATTESTED_UNKNOWN) {
+		facts->unconfirmed = heard->attested == BLX__ATTESTED_NO;
+		facts->lagging_group = heard->lagging_group;
+	}
 	if (facts->gone) { /* nothing is placed there */
 		POST(facts->status == BLX_HOST_FAILED);
 	}
 	return old.health != facts->health || old.status != facts->status ||
-	       old.gone != facts->gone || old.lease_fault_sum != facts->lease_fault_sum;
+	       old.gone != facts->gone || old.lease_fault_sum != facts->lease_fault_sum ||
+	       old.unconfirmed != facts->unconfirmed || old.lagging_group != facts->lagging_group;
 }
 
 bool blx__health_is_due(const struct blx__health_limits *limits,
@@ -116,6 +123,8 @@ bool blx__health_change(const struct blx__health_limits *limits,
 	info->gone = facts.gone;
 	info->health = facts.health;
 	info->status = facts.status;
+	info->unconfirmed = facts.unconfirmed;
+	info->lagging_group = facts.lagging_group;
 	memset(info->lease_fault, 0, sizeof info->lease_fault);
 	(void)snprintf(info->lease_fault, sizeof info->lease_fault, "%s", fault_of(heard, &facts));
 	if (!heard->never && heard_s > info->last_heartbeat) {

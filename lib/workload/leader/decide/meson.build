@@ -2,7 +2,7 @@
 lib_scheduler = static_library('blx-scheduler',
   files(
     'depart.c', 'fence.c', 'gates.c', 'hand.c', 'heal.c', 'health.c', 'lapse.c', 'recovered.c',
-    'boot.c', 'namesakes.c', 'power.c', 'stay.c', 'told.c', 'uses.c',
+    'attested.c', 'boot.c', 'namesakes.c', 'power.c', 'stay.c', 'told.c', 'uses.c',
     'hand_choose.c', 'service_steps.c',
     'colocation/members.c', 'colocation/place.c',
     'copies/census.c', 'copies/choose.c', 'copies/contents.c', 'copies/copies.c',
