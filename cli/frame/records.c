@@ -194,6 +194,9 @@ static const char *remark_of(const struct ctx *ctx, const json_t *record)
 	if (json_integer_value(json_object_get(record, "lagging_group")) != 0) {
 		return ctx_fill(ctx, record, "lags in group {lagging_group}");
 	}
+	if (status_flag(record, "unconfirmed") && status_is(record, "health", "Healthy")) {
+		return "does not confirm its reports";
+	}
 	return "";
 }
 

@@ -118,7 +118,7 @@ enum sim_mutation {
 	SIM_MUTATE_HEARD_HOST,     /* a host that is heard keeps its services without a lease */
 	SIM_MUTATE_ANY_CARRIER,    /* a host ignores that the link of an address is dead */
 	SIM_MUTATE_STICKY_ADDRESS, /* the address of a deployment stays with any copy */
-	SIM_MUTATE_UNTOLD_LAG,     /* a host does not say that it lags in a group */
+	SIM_MUTATE_UNTOLD_LAG,     /* a host attests a group in which it lags */
 	SIM_MUTATE_NO_WAKE,        /* a rollback leaves the guest paused at the source */
 	SIM_MUTATE_NO_FAILOVER,    /* the fence of a VM never ends */
 	SIM_MUTATE_REBOOT_GUEST,   /* a member that starts reboots the guests that it finds */

@@ -3,12 +3,14 @@
 #include "mutate.h"
 
 #include "cluster/group/group.h"
-#include "workload/host/decide/lag.h"
+#include "store/record/service/attestation.h"
 #include "workload/host/decide/lease_fault.h"
 #include "workload/host/decide/fitness.h"
 #include "workload/leader/decide/colocation/members.h"
 #include "workload/leader/decide/health.h"
 #include "systemd/units/list_choice.h"
+
+#include <string.h>
 
 __typeof__(blx__lease_may_renew) __real_blx__lease_may_renew;
 __typeof__(blx__lease_may_renew) __wrap_blx__lease_may_renew;
@@ -18,13 +20,16 @@ bool __wrap_blx__lease_may_renew(const struct blx__lease_facts *facts)
 	return sim_mutations.which == SIM_MUTATE_IDLE_LEASE || __real_blx__lease_may_renew(facts);
 }
 
-__typeof__(blx__lag_note) __real_blx__lag_note;
-__typeof__(blx__lag_note) __wrap_blx__lag_note;
+__typeof__(blx__attestation_update) __real_blx__attestation_update;
+__typeof__(blx__attestation_update) __wrap_blx__attestation_update;
 
-bool __wrap_blx__lag_note(struct blx__lag *lag, const struct blx__lag_facts *facts, uint64_t now_ns)
+void __wrap_blx__attestation_update(
+	struct blx__attestation *attestation, const struct blx__evidence *evidence)
 {
-	return sim_mutations.which != SIM_MUTATE_UNTOLD_LAG &&
-	       __real_blx__lag_note(lag, facts, now_ns);
+	__real_blx__attestation_update(attestation, evidence);
+	if (sim_mutations.which == SIM_MUTATE_UNTOLD_LAG) {
+		memset(&attestation->covered, UINT8_MAX, sizeof attestation->covered);
+	}
 }
 
 __typeof__(blx__group_age_ms) __real_blx__group_age_ms;

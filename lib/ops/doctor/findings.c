@@ -560,6 +560,11 @@ static void check_node(struct exam *exam, const char *name, const json_t *node)
 			"%s lags in group %.0f: until it has caught up, its services are not "
 			"confirmed, and their starts may wait",
 			name, blx__field_number(node, "lagging_group"));
+	} else if (json_is_true(json_object_get(node, "unconfirmed"))) {
+		blx__exam_add(exam, WARNING, LAG,
+			"%s does not confirm its reports, so its services are not ready: it cannot "
+			"store a report, or does not see its units",
+			name);
 	}
 }
 

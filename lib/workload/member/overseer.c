@@ -74,6 +74,13 @@ static const char *op_lease_fault(const char *name, void *data)
 	return blx__hosts_lease_fault(overseer->hosts, name);
 }
 
+static void op_attester(const char *name, struct blx__attester *ret_attester, void *data)
+{
+	struct blx__overseer *overseer = data;
+
+	*ret_attester = blx__hosts_attester(overseer->hosts, name);
+}
+
 static int64_t op_waiting_boot(const char *name, void *data)
 {
 	struct blx__overseer *overseer = data;
@@ -268,6 +275,7 @@ static const struct blx__reconcile_ops ops = {
 	.member = op_member,
 	.kept_ns = op_kept_ns,
 	.lease_fault = op_lease_fault,
+	.attester = op_attester,
 	.waiting_boot = op_waiting_boot,
 	.inherited = op_inherited,
 	.submit = op_submit,
@@ -468,7 +476,7 @@ static void look_at_own(struct blx__overseer *overseer)
 		return;
 	}
 	(void)blx__hosts_record(group, blx__group_own_name(group), record, &revision);
-	overseer->lagging_group = record->lagging_group;
+	overseer->steward->v5.recorded_lag = record->lagging_group;
 	/* Without a lease in the record, all services decide what this member may write there. */
 	if ((record->lease == 0 || record->member == 0) &&
 		blx__catalog_is_sharded(blx__group_info(group)->catalog) &&
@@ -480,7 +488,7 @@ static void look_at_own(struct blx__overseer *overseer)
 	overseer->host->member = (int64_t)blx__group_own_id(group);
 	overseer->host->lease_boot = blx__steward_boot_to_record(overseer->steward, record);
 	overseer->host->shutting_down = blx__steward_shuts_down(overseer->steward);
-	overseer->host->lagging_group = overseer->steward->lagging_group;
+	overseer->host->lagging_group = blx__steward_v5_lag(overseer->steward);
 	blx__steward_list_drivers(overseer->steward, overseer->host);
 	blx__node_address_of(blx__group_info(group)->identity->address, overseer->host->address);
 	if (may_claim(group, record) && (merge(overseer->host, record) || revision == 0)) {
@@ -619,6 +627,11 @@ void blx__overseer_tick(struct blx__overseer *overseer)
 	if (blx__group_info(group)->stopping) {
 		return;
 	}
+	if (blx__group_is_leader(group)) {
+		struct blx__service_groups groups = blx__steward_groups(overseer->steward);
+
+		blx__hosts_follow_groups(overseer->hosts, &groups);
+	}
 	reconcile(overseer);
 	/* A longer election timeout applies at once, so the longer lease must not wait. */
 	if (now - overseer->looked_ns >= interval_ns ||
@@ -627,7 +640,7 @@ void blx__overseer_tick(struct blx__overseer *overseer)
 	} else if ((overseer->steward->units != NULL &&
 			   overseer->steward->length.recorded_ns == 0) ||
 		   blx__steward_may_claim_boot(overseer->steward) ||
-		   overseer->lagging_group != overseer->steward->lagging_group) {
+		   blx__steward_v5_lag(overseer->steward) != overseer->steward->v5.recorded_lag) {
 		/* No renewal counts while the record lacks the lease's length or this boot. A
 		 * client may have erased it, or this node may not have claimed the record yet. And
 		 * while the record lacks a lag, this host's services may wrongly count as ready. */

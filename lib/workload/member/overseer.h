@@ -24,7 +24,6 @@ struct blx__overseer {
 	struct blx__host *host;      /* owned; NULL: this member is not a node */
 	uint64_t looked_ns;          /* when the own record was last checked */
 	uint64_t lease_ns;           /* the configured length at that time */
-	int64_t lagging_group;       /* in the record at that time */
 	bool writing;                /* a write of the own record is in flight */
 	bool is_registering;         /* the own record has not been found complete yet */
 	uint64_t registered_changes; /* changes of the steward at the last attempt to register */

@@ -9,6 +9,7 @@ foreach name : ['clone', 'clone-in-shutdown', 'clone-of-shutdown', 'clone-sharde
     'crash-reboot', 'eviction-ends', 'hidden-boot-id', 'lagging-host', 'reboot', 'reboot-of-all', 'rise-to-boots',
     'shorter-lease-lapse', 'shorter-lease-restart', 'shutdown-after-start', 'stop-of-member',
     'suspension', 'old-heartbeats', 'outdated-group', 'ready-over-elections', 'silent-manager',
-    'suspended-group', 'suspended-reader', 'old-first-heartbeat']
+    'suspended-group', 'suspended-reader', 'old-first-heartbeat', 'cut-from-group',
+    'cut-leader-from-group', 'lagging-host-version-5', 'unstored-report']
   test('plan-members-' + name, plan_members, args: [files(name + '.story')], suite: 'unit')
 endforeach

@@ -410,6 +410,23 @@ static void catch_up(char **args)
 	host_of(args[0])->lags = false;
 }
 
+static void stall_disk(char **args)
+{
+	must(blx_testcluster_disk_stall(story.cluster, member_of(args[0]),
+		(uint32_t)strtoul(args[1], NULL, 10), &story.error));
+}
+
+static void cut_link(char **args)
+{
+	must(blx_testcluster_cut(
+		story.cluster, member_of(args[0]), member_of(args[1]), &story.error));
+}
+
+static void mend_links(char **args)
+{
+	must(blx_testcluster_heal(story.cluster, &story.error));
+}
+
 static const struct script_command phrases[] = {
 	{"given the setting * is *", set_setting},
 	{"given services are sharded", shard},
@@ -430,6 +447,9 @@ static const struct script_command phrases[] = {
 	{"when the replicas on * lag", lag},
 	{"when the replica of group 0 on * lags", lag_in_system},
 	{"when the replicas on * catch up", catch_up},
+	{"when the link between * and * is cut", cut_link},
+	{"when the disk of * stalls for * ms", stall_disk},
+	{"when the links are mended", mend_links},
 	{"when host * is suspended for * ms", suspend},
 	{"when host * shuts down", shut_down},
 	{"when host * is switched off", power_off},

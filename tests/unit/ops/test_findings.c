@@ -425,6 +425,7 @@ Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 		{"{'host_lease_ms': 1900}", "timeouts"},
 		{"{'nodes': {'a': {'health': 'Failed'}}}", "node"},
 		{"{'nodes': {'a': {'health': 'Healthy', 'lagging_group': 3}}}", "lag"},
+		{"{'nodes': {'a': {'health': 'Healthy', 'unconfirmed': true}}}", "lag"},
 		{"{'services': {'s': {'wanted': 'Stopped', 'detail': 'x', 'failures': 9}}}", ""},
 		{"{'services': {'s': {'wanted': 'Running', 'failures': 3}}}", "service"},
 		{"{'services': {'s': {'reason': 'StopFailed'}}}", "service"},

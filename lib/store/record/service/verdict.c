@@ -240,7 +240,8 @@ enum blx__node_condition blx__node_condition_of(const struct blx__host *node)
 	if (node->shutting_down) {
 		return BLX__NODE_SHUTS_DOWN;
 	}
-	return node->lagging_group != 0 ? BLX__NODE_UNCONFIRMED : BLX__NODE_SOUND;
+	return node->unconfirmed || node->lagging_group != 0 ? BLX__NODE_UNCONFIRMED
+							     : BLX__NODE_SOUND;
 }
 
 struct blx__node_facts blx__node_facts_of(const struct blx__host *node)
@@ -276,8 +277,8 @@ static enum blx__verdict_cause cause_of_reported(
 		       : BLX__BECAUSE_NODE_DOUBTED;
 }
 
-/* What an unhealthy node reported last is not the current cause. A lag is no such fault, because
- * the service may be in another group. */
+/* What an unhealthy node reported last is not the current cause. A missing attestation is no such
+ * fault, because it may be about another service. */
 static enum blx__verdict_cause cause_of_unreported(
 	struct blx__service_facts service, struct blx__node_facts node, bool has_expired)
 {
@@ -359,7 +360,7 @@ static void append_trouble(
 		trouble = "shuts down, or has not booted since";
 	} else {
 		(void)snprintf(lag, sizeof lag, "lags in group %" PRId64, node->lagging_group);
-		trouble = lag;
+		trouble = node->lagging_group != 0 ? lag : "does not confirm its reports";
 		why = "it may not have reported a failure";
 	}
 	append(to, separator, trouble, strlen(trouble));

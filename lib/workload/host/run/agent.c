@@ -11,6 +11,7 @@
 #include "store/record/service/unit_report.h"
 #include "workload/host/run/agent_files.h"
 #include "workload/host/run/agent_user.h"
+#include "workload/host/run/agent_evidence.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -228,6 +229,9 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	blx__agent_assign_take(entry, service);
 	blx__agent_outcome_take(entry, service);
 	blx__agent_user_take(entry, service);
+	if (entry->revision != revision) {
+		blx__agent_evidence_take(entry, service);
+	}
 	if ((agent->shards.is_sharded || agent->has_losers) &&
 		(entry->wish.has_ended != before.has_ended || entry->wish.epoch != before.epoch ||
 			entry->wish.lease_epoch != before.lease_epoch ||
@@ -487,6 +491,7 @@ static void act(struct blx__agent *agent, const struct blx__tree *tree)
 	blx__agent_migrate(agent, tree);
 	blx__agent_report_units(agent, tree);
 	blx__agent_tidy(agent);
+	agent->polled_ns = agent->ops->mono_ns(agent->data);
 }
 
 /* Acts at once, while the guard and the gate still have the current wishes. After another look the

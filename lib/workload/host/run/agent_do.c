@@ -10,6 +10,7 @@
 #include "workload/host/run/agent_data.h"
 #include "workload/host/run/agent_files.h"
 #include "workload/host/run/agent_user.h"
+#include "workload/host/run/agent_evidence.h"
 #include "workload/host/run/shutdown_delay.h"
 #include "workload/leader/decide/hand.h"
 #include "store/kv/path.h"
@@ -355,6 +356,7 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		agent->ops->submit(&txn, agent->number + 1, agent->data)) {
 		entry->report = ++agent->number;
 		agent->under_way++;
+		blx__agent_evidence_sent(entry, service);
 		blx__agent_send(entry,
 			&(struct blx__lifecycle_event){.kind = BLX__ON_REPORT_SENT,
 				.report = {.step = step,
@@ -372,6 +374,7 @@ static void report_end(struct blx__agent_entry *entry, int code)
 	const blx_error result = {.code = code};
 
 	entry->report = 0;
+	blx__agent_evidence_ended(entry, code);
 	if (code == 0) {
 		blx__fence_limit_written(&entry->fence);
 		entry->agent->measures.failures += entry->state.report.seen == BLX_SERVICE_FAILED;
@@ -544,6 +547,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 	struct blx__agent_view view;
 	struct blx__agent_step step;
 	char unfit[BLX__DETAIL_MAX];
+	bool is_due;
 
 	if ((entry->revision == 0 && !entry->stray) || entry->is_doubted) {
 		return;
@@ -573,8 +577,9 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 		stop(entry, step.verb);
 	}
 	blx__agent_files_poll(entry, tree);
-	if (!is_former && is_report_due(entry, tree, &step) && entry->report == 0 &&
-		blx__agent_may_write(entry->agent)) {
+	is_due = !is_former && is_report_due(entry, tree, &step);
+	blx__agent_evidence_poll(entry, is_due);
+	if (is_due && entry->report == 0 && blx__agent_may_write(entry->agent)) {
 		report(entry, tree, &step);
 	}
 }

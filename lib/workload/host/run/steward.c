@@ -12,6 +12,7 @@
 #include "cluster/group/group.h"
 #include "store/record/cluster/failover_times.h"
 #include "workload/host/run/steward_endpoints.h"
+#include "workload/host/run/agent_impl.h"
 #include "workload/host/run/workloads.h"
 #include "store/machine/shard/catalog.h"
 #include "store/machine/region/region.h"
@@ -333,6 +334,9 @@ static void on_kept(struct blx__request *request, const struct blx__response *re
 	INVARIANT(!steward->confirmed);
 	steward->keeping = false;
 	blx__group_submit_done(steward->group);
+	if (response->code == 0) {
+		steward->status.told = steward->status.in_renewal;
+	}
 	/* A new leader may answer from an outdated record. */
 	if (response->code == BLX_EINUSE && blx__steward_is_other_boot(steward)) {
 		steward->is_refused = true;
@@ -347,44 +351,14 @@ static void on_kept(struct blx__request *request, const struct blx__response *re
 	}
 }
 
-/* The forms of a BLX__OP_HOST_KEEP, apart from the report of a fault. */
-enum form {
-	FORM_RENEWAL,
-	FORM_TRIAL, /* a renewal that leaves the reported fault in force */
-	FORM_HALTED,
-};
-
-/* loop/hosts.c has the layout. */
-static void encode_body(struct blx__steward *steward, enum form form)
-{
-	struct blx__group *group = steward->group;
-	struct blx__buf *body = &steward->body;
-	uint64_t generation = blx__machine_region(blx__group_machine(group))->generation;
-	bool has_boot = blx__steward_names_boot(steward);
-
-	blx__buf_reset(body);
-	blx__put_text(body, blx__group_own_name(group));
-	blx__put_u64(body, blx__group_own_id(group));
-	if (has_boot || form != FORM_RENEWAL) {
-		blx__put_u64(body, form == FORM_HALTED ? generation : 0);
-	}
-	if (has_boot || form == FORM_TRIAL) {
-		blx__put_text(body, "");
-	}
-	if (has_boot) {
-		blx__put_u8(body, form == FORM_TRIAL);
-		blx__put_u64(body, (uint64_t)steward->boot.id);
-	}
-}
-
 /* Returns false if out of memory. */
-static bool prepare(struct blx__steward *steward, uint64_t timeout_ns, enum form form)
+static bool prepare(struct blx__steward *steward, uint64_t timeout_ns, enum blx__keep_form form)
 {
 	struct blx__group *group = steward->group;
 
 	PRE(!steward->keeping);
 
-	encode_body(steward, form);
+	steward->status.in_renewal = blx__steward_encode(steward, form, &steward->body);
 	if (!blx__buf_ok(&steward->body)) {
 		return false;
 	}
@@ -396,22 +370,19 @@ static bool prepare(struct blx__steward *steward, uint64_t timeout_ns, enum form
 		.data = steward};
 	steward->keep.subject = blx__subject_of_member(blx__group_own_name(group));
 	steward->keeping = true;
-	steward->is_reporting = form == FORM_HALTED;
+	steward->is_reporting = form == BLX__KEEP_HALTED;
 	/* only one renewal at a time, or their times would be mixed up */
 	steward->confirmed = false;
 	steward->length.requested_ns = 0;
 	return true;
 }
 
-static void keep(struct blx__steward *steward, uint64_t lease_ns, enum form form)
+static void keep(struct blx__steward *steward, uint64_t lease_ns)
 {
 	PRE(lease_ns != 0);
 	PRE(lease_ns <= steward->length.recorded_ns); /* other hosts wait no longer than that */
 
-	if (prepare(steward, lease_ns / 2, form)) {
-		if (form == FORM_RENEWAL) {
-			steward->fault.told_ns = 0; /* this renewal takes the report back */
-		}
+	if (prepare(steward, lease_ns / 2, BLX__KEEP_RENEWAL)) {
 		steward->sent_ns = blx__group_now_ns(steward->group);
 		steward->length.requested_ns = lease_ns;
 		blx__group_submit(steward->group, &steward->keep);
@@ -423,35 +394,31 @@ static void report_halt(struct blx__steward *steward)
 	uint64_t now = blx__group_now_ns(steward->group);
 
 	if (!steward->keeping && now - steward->reported_ns >= REPORT_NS &&
-		blx__agent_is_halted(&steward->agent) && prepare(steward, REPORT_NS, FORM_HALTED)) {
+		blx__agent_is_halted(&steward->agent) &&
+		prepare(steward, REPORT_NS, BLX__KEEP_HALTED)) {
 		steward->reported_ns = now;
 		blx__group_submit(steward->group, &steward->keep);
 	}
 }
 
-/* A reported fault stays in force until a lease has reached the guard. Only then can the agent
- * report the units that have stopped meanwhile, which would count as ready on a Healthy node. A
- * leader below BLX__FORMAT_FITNESS gets no report, and so no trial. */
 static void renew(struct blx__steward *steward)
 {
 	uint64_t now = blx__group_now_ns(steward->group);
 	struct blx__lease_facts facts = blx__steward_lease_facts(steward);
-	bool has_told = steward->fault.told_ns != 0;
-	bool is_trial = has_told && (facts.has_lapsed || steward->fault.is_telling);
 	uint64_t lease_ns;
 	bool due;
 
 	PRE(steward->units != NULL);
 
 	lease_ns = blx__lease_length_next(&steward->length);
-	due = facts.is_resuming || (has_told && !is_trial) ||
+	due = facts.is_resuming || blx__steward_v5_retracts(steward) ||
 	      now - steward->sent_ns >= lease_ns / ASKS_A_LEASE ||
 	      steward->length.renewed_ns + steward->length.granted_ns < now + lease_ns / 2;
 	steward->agent.lease_ns = lease_ns;
 	steward->is_claiming = blx__steward_awaits_claim(steward);
 	if (lease_ns != 0 && due && !steward->keeping && !steward->is_claiming &&
 		!steward->agent.is_retired && blx__lease_may_renew(&facts)) {
-		keep(steward, lease_ns, is_trial ? FORM_TRIAL : FORM_RENEWAL);
+		keep(steward, lease_ns);
 	}
 }
 
@@ -525,6 +492,19 @@ static bool defer_pass(struct blx__steward *steward)
 	       env->ops->timer_start(env, &steward->pause, pause_ns - waited_ns) == 0;
 }
 
+/* The services of a host that has got its lease back must not wait for a tick to count as ready. */
+static void attest_early(struct blx__steward *steward)
+{
+	struct blx__group *group = steward->group;
+
+	if (!blx__group_set_has(&steward->status.attestation.covered, BLX__SYSTEM_GROUP) &&
+		blx__agent_is_licensed(&steward->agent) && blx__group_has_leader(group) &&
+		!blx__group_info(group)->stopping) {
+		blx__steward_update_status(steward, true);
+		blx__steward_send_status(steward);
+	}
+}
+
 void blx__steward_poll(struct blx__steward *steward)
 {
 	struct blx__group *group = steward->group;
@@ -543,6 +523,7 @@ void blx__steward_poll(struct blx__steward *steward)
 		blx__agent_look(&steward->agent);
 		steward->passed_ns = blx__group_now_ns(group);
 		(void)blx__env_does(blx__group_env(group), before);
+		attest_early(steward);
 	}
 	if (blx__shutdown_is_asked(&steward->shutdown)) {
 		hand_over(steward);
@@ -563,11 +544,14 @@ void blx__steward_tick(struct blx__steward *steward)
 		read_lease(steward);
 	}
 	blx__steward_await_original(steward);
+	blx__steward_update_status(steward, has_primary);
 	if (has_primary && blx__group_info(group)->caught_up) {
 		renew(steward);
 	}
-	blx__steward_note_fault(steward, has_primary);
-	blx__steward_note_lag(steward);
+	if (has_primary) {
+		blx__steward_send_status(steward);
+	}
+	blx__steward_v5_follow_lag(steward);
 	if (steward->shutdown.workloads != NULL) {
 		blx__rest_tick(steward);
 	}
@@ -604,7 +588,7 @@ static void answer_can_run(
 		rv = blx__agent_can_run(&steward->agent, service, why);
 	}
 	if ((rv == 0 || rv == BLX_EBUSY) && steward->agent.lacks_lease) {
-		(void)snprintf(why, sizeof why, "has no host lease: %s", steward->fault.text);
+		(void)snprintf(why, sizeof why, "has no host lease: %s", steward->status.fault);
 		rv = BLX_ENOPLACE;
 	}
 	if (rv != 0 && rv != BLX_ENOPLACE) {
@@ -646,7 +630,7 @@ void blx__steward_init(struct blx__steward *steward, struct blx__group *group)
 {
 	*steward = (struct blx__steward){.group = group, .leader_due = true, .lease_due = true};
 	blx__buf_init(&steward->body);
-	blx__buf_init(&steward->fault.body);
+	blx__buf_init(&steward->status.body);
 	blx__post_init(&steward->wake, on_wake, steward);
 	blx__timer_init(&steward->pause, on_pause, steward);
 }
@@ -692,7 +676,7 @@ void blx__steward_end(struct blx__steward *steward, void (*cb)(void *data), void
 
 void blx__steward_finish(struct blx__steward *steward)
 {
-	PRE(!steward->keeping && !steward->fault.is_telling);
+	PRE(!steward->keeping && !steward->status.is_sending);
 
 	if (steward->units != NULL) {
 		blx__agent_finish(&steward->agent);
@@ -702,5 +686,5 @@ void blx__steward_finish(struct blx__steward *steward)
 		blx__free(steward->workloads);
 	}
 	blx__buf_finish(&steward->body);
-	blx__buf_finish(&steward->fault.body);
+	blx__buf_finish(&steward->status.body);
 }

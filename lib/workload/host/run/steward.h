@@ -15,15 +15,16 @@
 
 #include "workload/host/run/agent.h"
 #include "workload/host/decide/halt.h"
-#include "workload/host/decide/lag.h"
 #include "workload/host/decide/lease_fault.h"
 #include "workload/host/run/boot.h"
 #include "workload/host/run/lease_length.h"
 #include "workload/host/run/rest.h"
 #include "workload/host/run/shutdown.h"
+#include "workload/leader/loop/hosts.h"
 #include "core/base/buf.h"
 #include "core/base/groups.h"
 #include "store/machine/machine.h"
+#include "store/record/service/attestation.h"
 #include "store/request/request.h"
 
 #include <blixard/workload.h>
@@ -32,13 +33,35 @@
 
 struct blx__group;
 
-/* Why this host cannot use a lease, and the request that tells the leader. */
-struct blx__steward_fault {
-	char text[BLX__LEASE_FAULT_SIZE]; /* empty: none */
-	struct blx__request request;
-	struct blx__buf body; /* of request */
-	bool is_telling;      /* request is in flight */
-	uint64_t told_ns;
+/* What a request to the leader says of this host. It is compared as memory. */
+struct blx__host_status {
+	char fault[BLX__LEASE_FAULT_SIZE]; /* why it cannot use a lease; empty: it can */
+	bool attests;
+	struct blx__attestation attestation;
+};
+
+struct blx__steward_status {
+	/* Stays until a lease has reached the guard. Only then can the agent report the units that
+	 * have stopped meanwhile. */
+	char fault[BLX__LEASE_FAULT_SIZE];
+	struct blx__attestation attestation;
+	bool has_evidence; /* this process has had some, so it attests */
+
+	struct blx__host_status told; /* by the request that was answered last */
+	uint64_t term;                /* in which it was */
+	struct blx__host_status in_renewal;
+	struct blx__host_status in_request;
+	struct blx__request request; /* renews nothing */
+	struct blx__buf body;        /* of request */
+	bool is_sending;             /* request is in flight */
+	uint64_t sent_ns;
+};
+
+/* In cluster version 5, a host writes into its node's record in which group it lags. */
+struct blx__steward_v5 {
+	struct blx__attestation_gap gap;
+	bool writes_lag;
+	int64_t recorded_lag; /* set by member/overseer */
 };
 
 /* Below cluster version 6: the wait for the lease of another host with this member's identity. */
@@ -70,16 +93,14 @@ struct blx__steward {
 	bool confirmed; /* renewed, but the replica has not reached confirmed_revision yet */
 	uint64_t confirmed_revision;
 	uint64_t lapses; /* leases that had expired when the next one came */
-	struct blx__steward_fault fault;
+	struct blx__steward_status status;
+	struct blx__steward_v5 v5;
 	struct blx__steward_clone clone;
 	struct blx__boot boot;
 	int64_t recorded_boot; /* in the node's record; 0: none */
 	bool is_refused;       /* for another boot, and no lease has reached the guard since */
 	bool may_end_boot;     /* the member stops, and only runs of workloads may be left */
 	bool is_claiming;      /* a renewal waits until the record names this boot */
-
-	struct blx__lag lags[BLX__GROUPS_MAX];
-	unsigned lagging_group; /* for the node's record */
 
 	/* Services, nodes or migrations have changed since the agent, or the leader, last
 	 * checked. */
@@ -126,10 +147,22 @@ int64_t blx__steward_lease_ms(struct blx__steward *steward);
 /* Returns whether this host has had a lease, and the last one has expired. */
 bool blx__steward_has_lapsed(const struct blx__steward *steward);
 
-/* In steward_fault.c. The facts borrow from the steward. */
+/* In steward_status.c. The facts borrow from the steward. */
 struct blx__lease_facts blx__steward_lease_facts(const struct blx__steward *steward);
-/* Call on each tick. has_primary: a leader is known, and the cluster is the primary. */
-void blx__steward_note_fault(struct blx__steward *steward, bool has_primary);
+/* Call on each tick, before a renewal. has_primary: a leader is known, and the cluster is the
+ * primary. */
+void blx__steward_update_status(struct blx__steward *steward, bool has_primary);
+/* Sends the status to the primary's leader, unless that has it. */
+void blx__steward_send_status(struct blx__steward *steward);
+/* Writes the body of a BLX__OP_HOST_KEEP, and returns the status that it has. */
+enum blx__keep_form { BLX__KEEP_RENEWAL, BLX__KEEP_STATUS, BLX__KEEP_HALTED };
+struct blx__host_status blx__steward_encode(
+	const struct blx__steward *steward, enum blx__keep_form form, struct blx__buf *body);
+
+/* In steward_attest.c. Updates status.attestation. */
+void blx__steward_attest(struct blx__steward *steward, const struct blx__lease_facts *facts);
+/* Also for a member that is no host. */
+struct blx__service_groups blx__steward_groups(const struct blx__steward *steward);
 
 /* In steward_boot.c. Blocks. */
 void blx__steward_open_boot(struct blx__steward *steward);
@@ -152,9 +185,14 @@ void blx__steward_release(struct blx__steward *steward);
 
 /* In steward_v5.c. Call on each tick. */
 void blx__steward_await_original(struct blx__steward *steward);
-
-/* In steward_lag.c. Call on each tick. */
-void blx__steward_note_lag(struct blx__steward *steward);
+void blx__steward_v5_follow_lag(struct blx__steward *steward);
+/* Returns the value of lagging_group for the node's record. */
+int64_t blx__steward_v5_lag(const struct blx__steward *steward);
+/* Completes a body that ends with the member's id. */
+void blx__steward_v5_encode(
+	const char *fault, enum blx__keep_form form, uint64_t halted_in, struct blx__buf *body);
+/* Returns whether a renewal is due at once, because nothing else takes a fault back. */
+bool blx__steward_v5_retracts(const struct blx__steward *steward);
 
 /* Returns the value of shutting_down for the node's record. */
 bool blx__steward_shuts_down(const struct blx__steward *steward);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * For cluster versions up to 5, whose leases belong to no boot (run/boot.h), and from then until
- * the node's record names one.
+ * For cluster versions up to 5, whose leaders take no attestations, and whose leases belong to no
+ * boot (run/boot.h). The latter holds until the node's record names one.
  *
  * A member whose disk went back (group/rollback.h) may run on a clone of its host. The original
  * then runs the node's services until its last lease has been fenced. So this host takes no lease
@@ -16,8 +16,64 @@
 #include "cluster/group/group.h"
 #include "cluster/net/peers.h"
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "store/machine/shard/catalog.h"
+#include "store/record/cluster/settings.h"
 #include "workload/leader/decide/scene/scene.h"
+
+/* ---- in place of attestations ----------------------------------------------------- */
+
+/* A host that does not cover group 0 lacks more than a replica, such as its lease. */
+void blx__steward_v5_follow_lag(struct blx__steward *steward)
+{
+	const struct blx__attestation *attestation = &steward->status.attestation;
+	struct blx__group *group = steward->group;
+	struct blx__steward_v5 *v5 = &steward->v5;
+
+	v5->writes_lag = false;
+	if (!blx__group_set_has(&attestation->covered, BLX__SYSTEM_GROUP)) {
+		return;
+	}
+	blx__attestation_gap_follow(
+		&v5->gap, attestation, &attestation->led, blx__group_now_ns(group));
+	v5->writes_lag = (v5->gap.since_ns != 0 || v5->recorded_lag != 0) &&
+			 blx__setting_of(blx__group_inside(group).tree, BLX__SETTING_VERSION) ==
+				 BLX__FORMAT_LAGGING_HOSTS;
+}
+
+int64_t blx__steward_v5_lag(const struct blx__steward *steward)
+{
+	const struct blx__steward_v5 *v5 = &steward->v5;
+
+	if (v5->writes_lag &&
+		blx__attestation_gap_counts(&v5->gap, blx__group_now_ns(steward->group))) {
+		return v5->gap.group;
+	}
+	return v5->writes_lag && v5->gap.since_ns == 0 ? 0 : v5->recorded_lag;
+}
+
+void blx__steward_v5_encode(
+	const char *fault, enum blx__keep_form form, uint64_t halted_in, struct blx__buf *body)
+{
+	PRE(form != BLX__KEEP_STATUS || fault[0] != '\0');
+
+	if (form == BLX__KEEP_HALTED || fault[0] != '\0') {
+		blx__put_u64(body, halted_in);
+	}
+	if (fault[0] != '\0') {
+		blx__put_text(body, form == BLX__KEEP_STATUS ? fault : "");
+	}
+}
+
+bool blx__steward_v5_retracts(const struct blx__steward *steward)
+{
+	const struct blx__steward_status *status = &steward->status;
+
+	return status->told.fault[0] != '\0' && status->fault[0] == '\0' && !status->is_sending &&
+	       !blx__steward_names_boot(steward);
+}
+
+/* ---- in place of boots ------------------------------------------------------------ */
 
 static bool reaches_leader(struct blx__group *group)
 {

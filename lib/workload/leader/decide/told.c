@@ -118,6 +118,10 @@ static bool tell_node(
 							 pair->name, (long long)now->lagging_group)
 					       : tell(pair, "node %s no longer lags", pair->name);
 	}
+	if (before->unconfirmed != now->unconfirmed && now->health == BLX_HEALTH_HEALTHY) {
+		return tell(pair, "node %s %s its reports", pair->name,
+			now->unconfirmed ? "does not confirm" : "confirms");
+	}
 	if (before->maintenance != now->maintenance) {
 		return tell(pair, "node %s %s maintenance", pair->name,
 			now->maintenance ? "enters" : "leaves");

@@ -41,8 +41,11 @@ static void follow(struct blx__hosts *hosts)
 		return;
 	}
 	hosts->term = blx__group_term(hosts->group);
+	hosts->attests_since_ns = 0;
+	memset(&hosts->needed, UINT8_MAX, sizeof hosts->needed); /* until the next tick */
 	for (i = 0; i < hosts->count; i++) {
 		hosts->list[i].kept_ns = 0;
+		hosts->list[i].attester = (struct blx__attester){.has_attested = false};
 		if (hosts->list[i].taking > 0) {
 			hosts->list[left++] = hosts->list[i];
 		}
@@ -86,6 +89,18 @@ const char *blx__hosts_lease_fault(struct blx__hosts *hosts, const char *name)
 				       FAULT_REPEATS * BLX__LEASE_FAULT_EVERY_NS
 		       ? host->fault
 		       : NULL;
+}
+
+struct blx__attester blx__hosts_attester(struct blx__hosts *hosts, const char *name)
+{
+	const struct blx__host_kept *host = host_of(hosts, name, false);
+
+	if (hosts->attests_since_ns == 0) {
+		hosts->attests_since_ns = blx__group_now_ns(hosts->group);
+	}
+	return host != NULL && host->attester.has_attested
+		       ? host->attester
+		       : (struct blx__attester){.heard_ns = hosts->attests_since_ns};
 }
 
 int64_t blx__hosts_waiting_boot(struct blx__hosts *hosts, const char *name)
@@ -172,20 +187,45 @@ static bool refuse_unless_primary(struct blx__hosts *hosts, struct blx__request 
 
 /* ---- renewals -------------------------------------------------------------------- */
 
-/* The body of a BLX__OP_HOST_KEEP. A renewal ends after the id, and clears the fault that the host
- * has reported. A renewal with halted_in 0 and an empty fault leaves that fault in force: the host
- * does not know yet whether it can use the lease.
+/* The body of a BLX__OP_HOST_KEEP: name, id, halted_in, fault, u8 flags, boot, and the two sets of
+ * the attestation if the host has one.
  *
- * From cluster version 6 on, renewals and reports of a halt have all these fields, and then u8
- * keeps_fault and u64 boot. */
+ * Up to cluster version 5 it ends earlier. A renewal ends after the id, and a report of a halt
+ * after halted_in. A request that ends with a fault renews nothing. One that ends with an empty
+ * fault is a renewal that leaves the last fault in force. */
 struct body {
 	char name[BLX_NAME_SIZE];
 	uint64_t id;
 	uint64_t halted_in;
 	char fault[BLX__LEASE_FAULT_SIZE];
 	bool keeps_fault;
+	bool is_only_status;
 	int64_t boot; /* 0: the request names none */
+	bool attests;
+	struct blx__attestation attestation;
 };
+
+static void group_set_decode(struct blx__reader *reader, struct blx__group_set *ret_set)
+{
+	for (size_t i = 0; i < sizeof ret_set->bits; i++) {
+		ret_set->bits[i] = blx__get_u8(reader);
+	}
+}
+
+static bool tail_decode(struct blx__reader *reader, struct body *body)
+{
+	uint8_t flags = blx__get_u8(reader);
+
+	body->keeps_fault = false;
+	body->is_only_status = flags == BLX__KEEP_ONLY_STATUS;
+	body->boot = (int64_t)blx__get_u64(reader);
+	body->attests = blx__reader_left(reader) > 0;
+	if (body->attests) {
+		group_set_decode(reader, &body->attestation.covered);
+		group_set_decode(reader, &body->attestation.led);
+	}
+	return flags <= BLX__KEEP_ONLY_STATUS && body->boot > 0 && body->boot <= BOOT_MAX;
+}
 
 static bool body_decode(const struct blx__request *request, struct body *ret_body)
 {
@@ -201,13 +241,12 @@ static bool body_decode(const struct blx__request *request, struct body *ret_bod
 			return false;
 		}
 		body.keeps_fault = fault[0] == '\0';
+		body.is_only_status = !body.keeps_fault;
 		memcpy(body.fault, fault, strlen(fault));
 		blx__text_cut_whole(body.fault);
 	}
 	if (blx__reader_left(&reader) > 0) {
-		body.keeps_fault = blx__get_u8(&reader) != 0;
-		body.boot = (int64_t)blx__get_u64(&reader);
-		if (body.boot <= 0 || body.boot > BOOT_MAX || body.fault[0] != '\0') {
+		if (!tail_decode(&reader, &body)) {
 			return false;
 		}
 	} else if (fault != NULL && body.halted_in != 0) {
@@ -250,7 +289,23 @@ static struct standing standing_of(struct blx__group *group, const struct body *
 		.lease_ms = info->lease > 0 ? info->lease : BLX__LEASE_MAX_MS};
 }
 
-/* Takes a request that asks for no lease. False: it is a renewal. */
+static void take_attestation(
+	struct blx__hosts *hosts, struct blx__host_kept *host, const struct body *body)
+{
+	struct blx__attester *attester = &host->attester;
+
+	hosts->has_news = hosts->has_news || !attester->has_attested ||
+			  memcmp(&attester->last.covered, &body->attestation.covered,
+				  sizeof attester->last.covered) != 0;
+	host->member = body->id;
+	attester->last = body->attestation;
+	attester->has_attested = true;
+	attester->heard_ns = blx__group_now_ns(hosts->group);
+	blx__attestation_gap_follow(
+		&attester->gap, &attester->last, &hosts->needed, attester->heard_ns);
+}
+
+/* Takes what the request says of the host. Returns false if it also asks for a lease. */
 static bool take_report(struct blx__hosts *hosts, struct blx__host_kept *host,
 	const struct body *body, const struct standing *standing)
 {
@@ -260,16 +315,18 @@ static bool take_report(struct blx__hosts *hosts, struct blx__host_kept *host,
 		return true;
 	}
 	if (standing->is_other_boot && body->fault[0] == '\0') {
-		return false;
+		return body->is_only_status;
 	}
 	hosts->has_news = hosts->has_news || host->kept_ns == 0;
-	if (body->keeps_fault) {
-		return false;
+	if (body->attests && !standing->is_other_boot) {
+		take_attestation(hosts, host, body);
 	}
-	hosts->has_news = hosts->has_news || strcmp(host->fault, body->fault) != 0;
-	memcpy(host->fault, body->fault, sizeof host->fault);
-	host->fault_ns = blx__group_now_ns(hosts->group);
-	return body->fault[0] != '\0';
+	if (!body->keeps_fault) {
+		hosts->has_news = hosts->has_news || strcmp(host->fault, body->fault) != 0;
+		memcpy(host->fault, body->fault, sizeof host->fault);
+		host->fault_ns = blx__group_now_ns(hosts->group);
+	}
+	return body->is_only_status;
 }
 
 /* The request renews nothing, so the wait for the boot with the lease goes on (decide/boot.h). */

@@ -24,8 +24,9 @@
  *     report that they are halted. A report counts only in the generation of
  * machine/region/region.h that it names. Each demotion begins a new one.
  *
- * A host that cannot use a lease asks for none (decide/lease_fault.h). From cluster version 5 on,
- * it sends the same request with the cause, which renews nothing.
+ * Each renewal carries the host's status: its attestation (decide/attested.h), and why it cannot
+ * use a lease, if so (decide/lease_fault.h). If the status changes between two renewals, or the
+ * host may ask for none, it sends the same request in a form that renews nothing.
  *
  * Loop thread only.
  */
@@ -61,6 +62,15 @@ struct blx__host_kept {
 	bool has_lasting_gap; /* at the last tick */
 };
 
+/* The groups that have sharded services, by a member's map. */
+struct blx__service_groups {
+	struct blx__group_set all;
+	struct blx__group_set led; /* the member hears their leaders */
+};
+
+/* In the flags of a BLX__OP_HOST_KEEP. */
+#define BLX__KEEP_ONLY_STATUS 1
+
 struct blx__hosts {
 	struct blx__group *group; /* borrowed */
 	uint64_t term;            /* the term that the list belongs to */
@@ -68,7 +78,8 @@ struct blx__hosts {
 	unsigned count;
 	uint64_t
 		attests_since_ns; /* this leader has expected attestations since then; 0: not yet */
-	bool has_news;            /* the health of a node may have changed; the reader clears it */
+	struct blx__group_set needed; /* the groups that attestations must cover */
+	bool has_news; /* the health of a node may have changed; the reader clears it */
 	/* This member has known since then that the cluster is no primary in this generation. */
 	uint64_t generation;
 	uint64_t generation_ns;
@@ -83,6 +94,12 @@ uint64_t blx__hosts_kept_ns(struct blx__hosts *hosts, const char *name);
 /* Returns why the host has said lately that it cannot use a lease. NULL: it has not. The string is
  * borrowed until the next call for these hosts. */
 const char *blx__hosts_lease_fault(struct blx__hosts *hosts, const char *name);
+
+/* Returns what the host has attested to this leader. Call it from cluster version 6 on. */
+struct blx__attester blx__hosts_attester(struct blx__hosts *hosts, const char *name);
+
+/* In hosts_attested.c. Leader only: call on each tick. */
+void blx__hosts_follow_groups(struct blx__hosts *hosts, const struct blx__service_groups *groups);
 
 /* Returns the boot that has asked for the host's lease lately, which another boot has. 0: none. */
 int64_t blx__hosts_waiting_boot(struct blx__hosts *hosts, const char *name);

@@ -8,6 +8,7 @@
 #include "store/record/cluster/failover_times.h"
 #include "workload/leader/decide/boot.h"
 #include "workload/leader/decide/deciders.h"
+#include "workload/leader/decide/attested.h"
 #include "workload/leader/decide/health.h"
 #include "store/kv/path.h"
 #include "store/kv/txn_child.h"
@@ -211,6 +212,23 @@ static const char *lease_fault_of(struct blx__reconcile *reconcile, struct blx__
 		       : NULL;
 }
 
+/* A new node gets the time of a lease for its first attestation. */
+static void judge_attestation(struct blx__reconcile *reconcile, const struct blx__scene_node *node,
+	struct blx__node_heard *heard)
+{
+	const struct blx__reconcile_ops *ops = reconcile->ops;
+	struct blx__attester attester;
+
+	if (ops->attester == NULL) {
+		return;
+	}
+	ops->attester(node->name, &attester, reconcile->data);
+	if (!attester.has_attested && attester.heard_ns < node->seen_ns) {
+		attester.heard_ns = node->seen_ns;
+	}
+	blx__attester_judge(&attester, node->facts.lease, reconcile->looked_ns, heard);
+}
+
 /* Returns what is known of the node's member. Nothing is heard of a member that was removed
  * or never existed.
  *
@@ -280,7 +298,7 @@ static uint64_t pause_ns_for(
 static void look_at_nodes(struct blx__reconcile *reconcile, uint64_t passed_ns)
 {
 	const struct blx__scene *scene = &reconcile->scene;
-	bool has_faults = blx__setting_of(scene->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_FITNESS;
+	uint64_t version = blx__setting_of(scene->tree, BLX__SETTING_VERSION);
 	uint64_t failover_ns = blx__failover_times_of(scene->tree).failover_ns;
 	size_t count = scene->nodes_count;
 
@@ -306,7 +324,10 @@ static void look_at_nodes(struct blx__reconcile *reconcile, uint64_t passed_ns)
 			reconcile->pause_ns =
 				pause_ns < pause_ns_of(reconcile) ? pause_ns : reconcile->pause_ns;
 		}
-		heard.may_write_fault = has_faults;
+		heard.may_write_fault = version >= BLX__FORMAT_FITNESS;
+		if (version >= BLX__FORMAT_ATTESTATIONS) {
+			judge_attestation(reconcile, node, &heard);
+		}
 		reconcile->next_node = i + 1;
 		if (blx__health_is_due(&scene->limits, &heard, &node->facts)) {
 			change_node(reconcile, node->name, &heard);

@@ -81,6 +81,8 @@ static const struct {
 		"its node n1 shuts down, or has not booted since"},
 	{"{" RUNS "}", "{'lagging_group':3}", 0, BLX_VERDICT_UNCONFIRMED,
 		"its node n1 lags in group 3: it may not have reported a failure"},
+	{"{" RUNS "}", "{'unconfirmed':true}", 0, BLX_VERDICT_UNCONFIRMED,
+		"its node n1 does not confirm its reports: it may not have reported a failure"},
 	{"{" FAILED ",'restart':1}", "{'lagging_group':3}", 0, BLX_VERDICT_PENDING,
 		"n1 is restarting it"},
 	{"{" RUNS "}", "{'lagging_group':3,'health':'Degraded'}", 0, BLX_VERDICT_UNCONFIRMED,

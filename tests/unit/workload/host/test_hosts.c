@@ -22,6 +22,8 @@ static struct {
 	const char *fault;  /* the last field of the request; NULL: it has none */
 	int64_t boot;       /* in the request; 0: it has the form of version 5 */
 	int64_t lease_boot; /* in the record */
+	uint8_t flags;      /* in a request with a boot */
+	bool attests;       /* group 0, likewise */
 	uint64_t now_ns;
 	bool leader;
 	bool evicted;
@@ -146,8 +148,11 @@ static bool asks_as(const char *name, uint64_t id)
 		blx__put_text(&body, world.fault);
 	} else if (world.boot != 0) {
 		blx__put_text(&body, "");
-		blx__put_u8(&body, 0);
+		blx__put_u8(&body, world.flags);
 		blx__put_u64(&body, (uint64_t)world.boot);
+	}
+	for (size_t i = 0; world.attests && i < sizeof(struct blx__attestation); i++) {
+		blx__put_u8(&body, i == 0);
 	}
 	request.body = body.data;
 	request.body_len = body.len;
@@ -304,6 +309,31 @@ Test(hosts, only_the_boot_in_the_record_is_kept, .init = begin, .fini = end)
 	world.boot = 7;
 	cr_assert(asks("h"));
 	cr_assert_eq(blx__hosts_waiting_boot(&world.hosts, "h"), 0);
+}
+
+Test(hosts, a_status_renews_nothing_and_only_the_boot_in_the_record_attests, .init = begin,
+	.fini = end)
+{
+	feed_put(&world.feed, "/:config/version", "6");
+	world.lease_boot = 7;
+	world.boot = 8;
+	world.flags = BLX__KEEP_ONLY_STATUS;
+	world.attests = true;
+	cr_assert_not(asks("h"));
+	cr_assert_not(blx__hosts_attester(&world.hosts, "h").has_attested);
+	world.boot = 7;
+	cr_assert_not(asks("h"));
+	cr_assert_eq(blx__hosts_attester(&world.hosts, "h").last.covered.bits[0], 1);
+	cr_assert_eq(blx__hosts_kept_ns(&world.hosts, "h"), 0, "the fence goes on");
+	cr_assert_eq(world.refused, 0);
+
+	world.term++;
+	world.flags = 0;
+	world.attests = false;
+	cr_assert(asks("h"));
+	cr_assert_not(blx__hosts_attester(&world.hosts, "h").has_attested, "a bare renewal");
+	world.flags = 2;
+	cr_assert_not(asks("h"), "malformed");
 }
 
 Test(hosts, a_boot_that_no_record_can_name_is_malformed, .init = begin, .fini = end)
