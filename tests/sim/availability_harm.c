@@ -445,8 +445,13 @@ static struct sim_restart report_restart(
 			sim_shard_examine(&judge->conditions, claim->name, claim->member).steps);
 	}
 	sim_restart_merge(&since, judge->instances[host][claim->unit].unreported);
-	if (claim->node != NULL && claim->node->lagging_group != 0) {
+	/* A report that is stuck in one group leaves all services of the host unconfirmed. */
+	if (claim->node != NULL && (claim->node->unconfirmed || claim->node->lagging_group != 0)) {
 		sim_restart_at(&since, judge->lagged_ns[host], SIM_EXCUSE_HOST_LAGS_IN_GROUP);
+		sim_restart_merge(&since, sim_shards_since(&judge->conditions, claim->host));
+		for (unsigned i = 0; i < judge->cluster->copies.count; i++) {
+			sim_restart_merge(&since, judge->instances[host][i].unheard);
+		}
 	}
 	return since;
 }
