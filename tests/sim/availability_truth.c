@@ -14,6 +14,9 @@
 
 #define LIST_NS (5 * SIM_S)
 
+/* The time that an attestation adds to a report, in docs/design/services.md#further-times. */
+#define ATTESTATION_NS (2 * SIM_S)
+
 typedef unsigned long long ull;
 
 /* The column "the report is right within". */
@@ -87,8 +90,9 @@ static enum sim_excuse judge_without_quorum(struct sim_availability *judge,
 	return sim_tally_excuse_of(&judge->tally, since);
 }
 
-static enum sim_excuse judge_ready(
-	struct sim_availability *judge, const struct sim_claim *claim, struct sim_restart since)
+/* The time counts from since, but not before from_ns. */
+static enum sim_excuse judge_ready(struct sim_availability *judge, const struct sim_claim *claim,
+	struct sim_restart since, uint64_t from_ns)
 {
 	const struct sim_member *member = claim->member;
 	struct sim_instance *instance = &judge->instances[claim->host->number][claim->unit];
@@ -121,8 +125,8 @@ static enum sim_excuse judge_ready(
 		judge->stale_ns[member->number] > instance->answered_ns) {
 		bound_ns += current_ms_of(member) * SIM_MS;
 	}
-	since.at_ns =
-		sim_later_ns(since.at_ns, judge->conditions.hosts[claim->host->number].blind_ns);
+	since.at_ns = sim_later_ns(sim_later_ns(since.at_ns, from_ns),
+		judge->conditions.hosts[claim->host->number].blind_ns);
 	if (sim_is_late(judge, sim_later_ns(since.at_ns, instance->answered_ns), bound_ns)) {
 		sim_fail(judge->cluster->world,
 			"truth: %s reports %s as ready on %s, but clients have got no answer for "
@@ -197,6 +201,24 @@ static struct sim_restart restart_of(
 	return since;
 }
 
+/* A bad link to the leader of the service's group does not hold the time of a claim of readiness,
+ * because the host's attestation takes another way. No attestation is needed for a group that has
+ * just gone out of reach, until the reader's replica is outdated. */
+static enum sim_excuse judge_attested(struct sim_availability *judge, const struct sim_claim *claim,
+	const struct sim_quorum *quorum, struct sim_restart held)
+{
+	unsigned host = claim->host->number;
+	struct sim_restart since = judge->conditions.since;
+	uint64_t told_ns;
+
+	sim_restart_merge(&since, judge->conditions.hosts[host].sight.since);
+	sim_restart_merge(&since, quorum->since);
+	told_ns = sim_later_ns(sim_later_ns(since.at_ns, judge->conditions.hosts[host].blind_ns),
+			  judge->instances[host][claim->unit].answered_ns) +
+		  ATTESTATION_NS + current_ms_of(claim->member) * SIM_MS;
+	return judge_ready(judge, claim, since, told_ns < held.at_ns ? told_ns : held.at_ns);
+}
+
 enum sim_excuse sim_truth_judge(struct sim_availability *judge, const struct sim_claim *claim)
 {
 	const struct sim_quorum *quorum;
@@ -218,7 +240,10 @@ enum sim_excuse sim_truth_judge(struct sim_availability *judge, const struct sim
 	}
 	since = restart_of(judge, claim);
 	if (claim->verdict == BLX_VERDICT_READY) {
-		return judge_ready(judge, claim, since);
+		return quorum != NULL && since.excuse == SIM_EXCUSE_BAD_LINK &&
+				       !judge->cluster->plan->upgrade
+			       ? judge_attested(judge, claim, quorum, since)
+			       : judge_ready(judge, claim, since, 0);
 	}
 	return claim->member == judge->conditions.leader ? judge_cause(judge, claim, since)
 							 : SIM_JUDGED;
