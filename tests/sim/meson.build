@@ -333,7 +333,7 @@ if plain
       'no-share': ['lacks its share', '81..600', '--site', '--faults=none'],
       'plain-secret': ['plain text', '1..30', '--site'],
       'hasty-version': ['counts as complete', '1..300', '--site'],
-      'idle-lease': ['truth: ', '1..30', '--site', '--faults=full', '--chaos-ms=3000'],
+      'idle-lease': ['recovery: ', '1..30', '--site', '--faults=full', '--chaos-ms=3000'],
       'heard-host': ['recovery: ', '1..30', '--site', '--faults=full', '--chaos-ms=3000'],
       'any-carrier': ['truth: ', '1..30', '--site', '--faults=carrier', '--chaos-ms=3000'],
       'untold-lag': ['truth: ', '1..30', '--groups', '--site', '--faults=none', '--chaos-ms=3000'],
