@@ -13,6 +13,7 @@ if dep_systemd.found()
     '-e', 's|/usr/sbin/|@0@/|'.format(prefix / get_option('sbindir'))]
   foreach unit : ['blixard.service', 'blixard-agentd.service', 'blixard-agentd.socket',
     'blixard-drbd@.service', 'blixard-drbd-monitor@.service',
+    'blixard-exec.socket', 'blixard-exec@.service',
     'blixard-data.socket', 'blixard-data@.service', 'blixard-logs.socket', 'blixard-logs@.service',
     'blixard-programs.socket', 'blixard-programs@.service',
     'blixard-vm.socket', 'blixard-vm@.service', 'blixard-gates.service', 'microvm@.service']

@@ -139,6 +139,7 @@ in
     systemd.sockets.blixard-data.wantedBy = [ "sockets.target" ];
     systemd.services."blixard-data@".path = lib.optional copiesData pkgs.rsync;
     systemd.sockets.blixard-programs.wantedBy = [ "sockets.target" ];
+    systemd.sockets.blixard-exec.wantedBy = [ "sockets.target" ];
     systemd.sockets.blixard-logs.wantedBy = [ "sockets.target" ];
     systemd.services.blixard = {
       wantedBy = [ "multi-user.target" ];

@@ -4,6 +4,7 @@
  * for each connection, which is its standard input and output. The helper trusts no request.
  */
 #include "data.h"
+#include "exec/exec.h"
 #include "host.h"
 #include "last_run.h"
 #include "logs.h"
@@ -36,6 +37,8 @@ static const struct mode {
 		"checks and stamps a directory that DIR/blixard.units allows (/etc)"},
 	{"programs", "/", programs_serve,
 		"keeps delivered programs in DIR/var/lib/blixard-programs (/)"},
+	{"exec", "/etc", exec_serve,
+		"runs a command in a unit, if DIR/blixard.units allows that (/etc)"},
 };
 
 #define MODES_COUNT (sizeof modes / sizeof modes[0])

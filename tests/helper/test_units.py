@@ -18,7 +18,8 @@ def settings(unit):
 
 class Sockets(unittest.TestCase):
     def test_admit_the_member_and_not_its_group(self):
-        for unit in "blixard-vm.socket", "blixard-logs.socket", "blixard-data.socket", "blixard-programs.socket":
+        for unit in ("blixard-vm.socket", "blixard-logs.socket", "blixard-data.socket",
+                     "blixard-exec.socket", "blixard-programs.socket"):
             self.assertEqual([settings(unit)["SocketUser"], settings(unit)["SocketMode"]],
                              [settings("blixard.service")["User"], "0600"])
 

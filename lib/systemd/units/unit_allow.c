@@ -45,18 +45,19 @@ static bool is_protected(const char *unit)
 {
 	static const char *const patterns[] = {BLX__GUARD_UNIT, BLX__FENCE_UNIT, "blixard.service",
 		"blixard@*.service", "blixard-agentd.*", "blixard-data.socket", "blixard-data@*",
-		BLX__ADDRESS_UNITS "*", BLX__PROBER_UNITS "*", BLX__DELAY_UNITS "*", "dbus.*",
-		"dbus-broker.*", "dbus-org.freedesktop.*", "systemd-*", "init.scope",
-		"session-*.scope", "session.slice", "-.slice", "-.mount", "system.slice",
-		"user.slice", "user-*.slice", "machine.slice", "user@*.service",
-		"user-runtime-dir@*.service", "basic.target", "sysinit.target", "default.target",
-		"multi-user.target", "graphical.target", "local-fs*.target", "sockets.target",
-		"timers.target", "paths.target", "slices.target", "network*.target",
-		"shutdown.target", "umount.target", "final.target", "reboot.target",
-		"soft-reboot.target", "poweroff.target", "halt.target", "kexec.target",
-		"exit.target", "rescue.*", "emergency.*", "runlevel[0-6].target", "suspend*.target",
-		"hibernate.target", "hybrid-sleep.target", "sleep.target", "ctrl-alt-del.target",
-		"initrd*", "factory-reset.target"};
+		"blixard-exec.socket", "blixard-exec@*", BLX__ADDRESS_UNITS "*",
+		BLX__PROBER_UNITS "*", BLX__DELAY_UNITS "*", "dbus.*", "dbus-broker.*",
+		"dbus-org.freedesktop.*", "systemd-*", "init.scope", "session-*.scope",
+		"session.slice", "-.slice", "-.mount", "system.slice", "user.slice", "user-*.slice",
+		"machine.slice", "user@*.service", "user-runtime-dir@*.service", "basic.target",
+		"sysinit.target", "default.target", "multi-user.target", "graphical.target",
+		"local-fs*.target", "sockets.target", "timers.target", "paths.target",
+		"slices.target", "network*.target", "shutdown.target", "umount.target",
+		"final.target", "reboot.target", "soft-reboot.target", "poweroff.target",
+		"halt.target", "kexec.target", "exit.target", "rescue.*", "emergency.*",
+		"runlevel[0-6].target", "suspend*.target", "hibernate.target",
+		"hybrid-sleep.target", "sleep.target", "ctrl-alt-del.target", "initrd*",
+		"factory-reset.target"};
 	size_t i;
 
 	for (i = 0; i < sizeof patterns / sizeof patterns[0]; i++) {
@@ -506,6 +507,27 @@ int blx__unit_list_allows(const char *file, const char *kept_file, const char *m
 			 ? blx__unit_allowed(&bus, manager, unit, error)
 			 : blx__error_set(error, BLX_ENOMEM, "read %.200s: out of memory", file);
 
+	blx__allow_list_destroy(bus.allow);
+	return rv;
+}
+
+int blx__unit_list_allows_exec(const char *file, const char *kept_file, const char *unit,
+	const char *service, const char *user, blx_error *error)
+{
+	struct blx__unit_bus bus = {
+		.allow = blx__allow_list_create(file, kept_file), .is_strict = true};
+	int rv = bus.allow != NULL
+			 ? blx__unit_allowed(&bus, "", unit, error)
+			 : blx__error_set(error, BLX_ENOMEM, "read %.200s: out of memory", file);
+
+	rv = rv != 0 ? rv : blx__unit_service_allowed(&bus, unit, service, error);
+	if (rv == 0 && list_grant(bus.allow, BLX__ALLOW_EXEC, unit, user) == BLX__GRANT_NONE) {
+		rv = blx__error_set(error, BLX_EPERM,
+			"the host does not consent; add the line \"exec %.80s user=%.32s\" to "
+			"%.60s "
+			"there",
+			unit, user, file);
+	}
 	blx__allow_list_destroy(bus.allow);
 	return rv;
 }

@@ -15,4 +15,9 @@
 int blx__unit_list_allows(const char *file, const char *kept_file, const char *manager,
 	const char *unit, blx_error *error);
 
+/* The same for a command of "blixard exec" in a unit of the system's manager. user is "root" for
+ * the id 0. */
+int blx__unit_list_allows_exec(const char *file, const char *kept_file, const char *unit,
+	const char *service, const char *user, blx_error *error);
+
 #endif
