@@ -8,12 +8,14 @@
 #include "store/kv/json.h"
 #include "store/kv/path.h"
 #include "store/machine/access/access.h"
+#include "store/machine/access/access_sources.h"
 #include "store/machine/shard/catalog.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/structs.h"
 #include "store/record/service/unit_of.h"
 #include "store/request/disk_copy.h"
+#include "store/request/exec.h"
 #include "store/record/vm/vm_storage.h"
 
 #include <string.h>
@@ -63,6 +65,25 @@ static int add_vm_logs(const struct source *source, json_t *request, blx_error *
 		json_sprintf(
 			BLX__VM_UNIT_FORMAT, blx__vm_machine(source->spec->name, source->record)),
 		"");
+}
+
+static int add_exec(const struct source *source, json_t *request, blx_error *error)
+{
+	const struct blx__service *service = source->record;
+	char unit[BLX_UNIT_NAME_SIZE];
+
+	if (service->vm) {
+		return blx__error_set(error, BLX_EINVAL, "it is a VM; use its console");
+	}
+	if (!blx__manager_is(service->manager, "system")) {
+		return blx__error_set(
+			error, BLX_EINVAL, "it does not run under the system's service manager");
+	}
+	if (strcmp(service->owner, source->node) != 0) {
+		return blx__error_set(error, BLX_ECONFLICT, "it is not on that node any more");
+	}
+	blx__unit_of(source->spec->name, service, unit);
+	return add(request, json_pack("{s:s}", "unit", unit));
 }
 
 static int add_inspect(const struct source *source, json_t *request, blx_error *error)
@@ -118,6 +139,10 @@ static const struct kind {
 		BLX_RECORD_SERVICE, add_service_logs},
 	[BLX__CHANNEL_VM_LOGS] = {{"read the logs of", "logs", BLX__RIGHT_VM, .is_of_logs = true},
 		BLX_RECORD_VM, add_vm_logs},
+	[BLX__CHANNEL_EXEC] = {{"run a command in", "exec", BLX__RIGHT_SVC, .is_logged = true,
+				       .is_two_way = true, .is_shared = true,
+				       .idle_ms = BLX__EXEC_IDLE_MS, .socket = BLX__EXEC_SOCKET},
+		BLX_RECORD_SERVICE, add_exec},
 	[BLX__CHANNEL_INSPECT] = {{"inspect", "inspect", BLX__RIGHT_READ}, BLX_RECORD_VM,
 		add_inspect},
 	[BLX__CHANNEL_CONSOLE] = {{"open the console of", "console", BLX__RIGHT_VM,
@@ -155,6 +180,17 @@ static int key_of(const struct blx__channel_spec *spec, struct blx__key *ret_key
 	return blx__key_child(of->what, of->dir, spec->name, ret_key, error);
 }
 
+/* A command can read all that its service gets. */
+static int permit_sources(struct blx__group *group, const struct blx__pass *pass,
+	const struct blx__subject *subject, const struct blx__key *key, blx_error *error)
+{
+	const struct blx__item *item = blx__catalog_get(blx__group_info(group)->catalog, key);
+
+	return item != NULL ? blx__access_check_sources(
+				      pass, subject, blx__item_value(item), item->value_len, error)
+			    : 0;
+}
+
 int blx__channel_permit(struct blx__group *group, const struct blx__channel_spec *spec,
 	const struct blx__subject *subject, blx_error *error)
 {
@@ -176,8 +212,29 @@ int blx__channel_permit(struct blx__group *group, const struct blx__channel_spec
 		   !blx__pass_allows(&permit.pass, row->right, key.bytes, key.len)) {
 		rv = blx__access_refuse(subject, row->right, key.bytes, key.len, error);
 	}
+	if (rv == 0 && permit.pass.is_bound && spec->kind == BLX__CHANNEL_EXEC) {
+		rv = permit_sources(group, &permit.pass, subject, &key, error);
+	}
 	blx__permit_end(&permit);
 	return rv;
+}
+
+int blx__channel_sign(struct blx__buf *line, const char *subject, const char *origin)
+{
+	json_t *request = blx__json_loadb(line->data, line->len, 0);
+	BLX__CLEANUP_FREE char *text =
+		add(request, json_pack("{s:s, s:s}", "subject", subject, "origin", origin)) == 0
+			? blx__json_text(request, JSON_COMPACT)
+			: NULL;
+
+	json_decref(request);
+	if (text == NULL) {
+		return BLX_ENOMEM;
+	}
+	blx__buf_reset(line);
+	blx__buf_append(line, text, strlen(text));
+	blx__buf_append(line, "\n", 1);
+	return blx__buf_ok(line) ? 0 : BLX_ENOMEM;
 }
 
 /* A member that has just started may not have applied the definition yet. */

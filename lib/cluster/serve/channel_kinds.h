@@ -24,6 +24,8 @@ struct blx__channel_row {
 	/* The client may write. A VM has one such channel of each kind at a member, so that the
 	 * channel of a dead client does not block the next client. */
 	bool is_two_way;
+	bool is_shared;     /* but of this kind, a service may have several */
+	uint32_t idle_ms;   /* after which it ends; 0: BLX__CHANNELS_IDLE_MS */
 	bool needs_rest;    /* ends as soon as its request could no longer be composed */
 	const char *socket; /* of its helper; NULL: one that the options of the member name */
 };
@@ -39,5 +41,8 @@ int blx__channel_permit(struct blx__group *group, const struct blx__channel_spec
  * BLX_ECONFLICT: its state does not allow the channel. BLX_EINVAL, BLX_ENOMEM. */
 int blx__channel_compose(struct blx__group *group, const struct blx__channel_spec *spec,
 	struct blx__buf *line, blx_error *error);
+
+/* Adds who has opened the channel to a composed request, for a helper that logs it. BLX_ENOMEM. */
+int blx__channel_sign(struct blx__buf *line, const char *subject, const char *origin);
 
 #endif

@@ -125,10 +125,11 @@ void blx__channels_tick(struct blx__channels *channels)
 
 	blx__list_foreach (link, &channels->all) {
 		struct channel *channel = channel_of(link);
+		uint32_t idle_ms = blx__channel_row(channel->spec.kind)->idle_ms;
 
 		if (channel->state != CLOSING &&
 			blx__mono_ms(blx__group_env(channels->group)) - channel->used_ms >
-				BLX__CHANNELS_IDLE_MS) {
+				(idle_ms != 0 ? idle_ms : BLX__CHANNELS_IDLE_MS)) {
 			cut(channel, CLOSING, BLX_ESESSION, "the channel was idle for too long");
 		}
 	}
@@ -197,20 +198,39 @@ static void take_over(struct blx__channels *channels, const struct channel *newe
 	}
 }
 
+static const char *origin_of(const struct blx__channels *channels, struct blx__subject subject,
+	char ret_origin[BLX__SUBJECT_ORIGIN_SIZE])
+{
+	if (subject.member[0] == '\0') {
+		(void)snprintf(subject.member, sizeof subject.member, "%s",
+			blx__group_own_name(channels->group));
+	}
+	(void)blx__subject_origin(&subject, ret_origin);
+	return ret_origin;
+}
+
+/* Only the helper sees the command, so the helper logs it. */
+static int sign(const struct blx__channels *channels, const struct blx__subject *subject,
+	struct blx__buf *line, blx_error *error)
+{
+	char who[BLX__SUBJECT_TEXT_SIZE];
+	char origin[BLX__SUBJECT_ORIGIN_SIZE];
+
+	return blx__channel_sign(line, blx__subject_text(subject, who),
+		       origin_of(channels, *subject, origin)) == 0
+		       ? 0
+		       : blx__error_set(error, BLX_ENOMEM, "the member is out of memory");
+}
+
 static void log_opened(const struct blx__channels *channels, const struct channel *channel)
 {
 	const char *own = blx__group_own_name(channels->group);
-	struct blx__subject subject = channel->subject;
 	char who[BLX__SUBJECT_TEXT_SIZE];
 	char origin[BLX__SUBJECT_ORIGIN_SIZE];
 	char what[BLX_NAME_SIZE + 32];
-	struct blx__log_field fields[] = {{"SUBJECT", blx__subject_text(&subject, who)},
-		{"ORIGIN", origin}, {"OPERATION", what}};
+	struct blx__log_field fields[] = {{"SUBJECT", blx__subject_text(&channel->subject, who)},
+		{"ORIGIN", origin_of(channels, channel->subject, origin)}, {"OPERATION", what}};
 
-	if (subject.member[0] == '\0') {
-		(void)snprintf(subject.member, sizeof subject.member, "%s", own);
-	}
-	(void)blx__subject_origin(&subject, origin);
 	(void)snprintf(what, sizeof what, "%s %s", blx__channel_row(channel->spec.kind)->what,
 		channel->spec.name);
 	blx__log_event(BLX__LOGGED(REQUEST, own, .service = channel->spec.name, .more = fields,
@@ -239,7 +259,7 @@ static int start(struct blx__channels *channels, const struct blx__subject *subj
 		.spec = ask->spec,
 		.used_ms = blx__mono_ms(env)};
 	blx__list_init(&channel->link);
-	if (row->is_two_way) {
+	if (row->is_two_way && !row->is_shared) {
 		take_over(channels, channel);
 	}
 	if (row->is_logged) {
@@ -267,6 +287,9 @@ static int open_channel(struct blx__channels *channels, const struct blx__subjec
 	}
 	if (rv == 0) {
 		rv = blx__channel_compose(channels->group, &ask->spec, &line, error);
+	}
+	if (rv == 0 && ask->spec.kind == BLX__CHANNEL_EXEC) {
+		rv = sign(channels, subject, &line, error);
 	}
 	if (rv == 0) {
 		rv = start(channels, subject, ask, &line, error);

@@ -9,6 +9,7 @@
 #include "store.h"
 #include "store/machine/shard/catalog.h"
 #include "store/request/channel.h"
+#include "store/request/exec.h"
 #include "support/desk.h"
 #include "support/pipe_net.h"
 #include "support/test.h"
@@ -476,6 +477,39 @@ Test(channels, only_an_idle_channel_expires, .init = begin, .fini = end)
 
 	cr_assert_null(helper);
 	cr_assert_eq(read_at(1, 0), BLX_ESESSION);
+}
+
+Test(channels, a_command_needs_the_rights_of_a_definition_and_ends_with_its_client, .init = begin,
+	.fini = end)
+{
+	struct blx__listener *listener = NULL;
+
+	cr_assert_eq(net.net.ops->listen(
+			     &net.net, "unix:" BLX__EXEC_SOCKET, on_accept, NULL, &listener, NULL),
+		0);
+	put("/:services/db", "{\"state\":\"Running\",\"owner\":\"n1\",\"secrets\":{\"a\":\"pw\"}}");
+	put("/:services/far", "{\"state\":\"Running\",\"owner\":\"n2\"}");
+	allow("/**", "write");
+	cr_assert_eq(OPEN(1, EXEC, "db"), BLX_EPERM);
+	allow("/:services/**", "svc");
+	cr_assert_eq(OPEN(1, EXEC, "db"), BLX_EPERM, "it lacks the secret");
+	allow("/**", "svc");
+	cr_assert_eq(OPEN(1, EXEC, "far"), BLX_ECONFLICT);
+	cr_assert_eq(OPEN(1, EXEC, "web"), BLX_EINVAL);
+	cr_assert_eq(connections, 0);
+
+	cr_assert_eq(OPEN(1, EXEC, "db"), 0, "%s", last->text);
+	cr_assert_eq(OPEN(2, EXEC, "db"), 0);
+	cr_assert(has_heard("{\"verb\":\"exec\",\"name\":\"db\",\"unit\":\"db.service\","
+			    "\"subject\":\"client:alice\",\"origin\":\"n1\"}\n"));
+	pipe_net_pass(&net, BLX__EXEC_IDLE_MS);
+	cr_assert_eq(write_at(1, 0, "a"), 0, "the second has not taken over");
+	pipe_net_pass(&net, 1);
+	blx__channels_tick(&channels);
+	cr_assert_eq(write_at(2, 0, "a"), BLX_ESESSION);
+	allow("/:services/**", "svc");
+	cr_assert_eq(write_at(1, 1, "b"), BLX_EPERM);
+	net.net.ops->listener_close(listener);
 }
 
 Test(channels, the_stop_of_the_member_ends_reads_and_waits_for_connections, .init = begin,
