@@ -32,6 +32,7 @@ cli_verbs = files('acl/acl.c', 'apply/apply.c', 'apply/content.c', 'bench/bench.
   'status/ls.c', 'status/named.c',
   'status/metrics.c', 'status/top.c', 'svc/constraints.c', 'svc/data.c',
   'svc/data_warning.c', 'svc/definition.c', 'svc/diff.c', 'svc/endpoints.c',
+  'svc/exec.c',
   'svc/logs.c', 'svc/service_rm.c', 'svc/service_set.c', 'svc/services.c', 'svc/stay.c', 'svc/svc.c',
   'frame/replace.c', 'frame/wait.c', 'frame/wait_judges.c',
   'svc/logs_merge.c', 'svc/logs_sources.c',

@@ -15,6 +15,7 @@ from headers import Headers
 
 FORMAT = 1
 LENGTH = re.compile(r"(\w+_)?(len|count)")
+WITHOUT_DESCRIPTORS = {"blx_exec_opts"}  # structs whose *_fd fields begin as -1
 
 
 def exported(root, library):
@@ -125,7 +126,8 @@ class Api:
         self.result(function)
         struct = name.removesuffix("_init")
         if struct in self.structs and not function["doc"]:
-            function["doc"] = (f"Sets the size of a {struct}, and all other fields to zero. "
+            fds = " its descriptors to -1," if struct in WITHOUT_DESCRIPTORS else ""
+            function["doc"] = (f"Sets the size of a {struct},{fds} and all other fields to zero. "
                                f"Does the same as {struct.upper()}_INIT.")
         function.update(
             since=self.since.get(name), threads=self.threads(function), **self.errors(function),

@@ -71,6 +71,7 @@ int tune_web(blx_client *client, blx_error *error);
 int give_back(blx_client *client, const char *name, blx_error *error);
 int move_guest(blx_client *client, blx_error *error);
 int print_logs(blx_client *client, const char *name, int is_vm, blx_error *error);
+int migrate_schema(blx_client *client, int *ret_status, blx_error *error);
 int press_return(blx_client *client, blx_error *error);
 int restart_unit(const blx_units_opts *opts, const char *unit, sem_t *done, blx_error *error);
 

@@ -147,6 +147,17 @@ int print_logs(blx_client *client, const char *name, int is_vm, blx_error *error
 	return rv;
 }
 
+/* Runs a migration inside a ready copy of a deployment, and prints its output. */
+int migrate_schema(blx_client *client, int *ret_status, blx_error *error)
+{
+	const char *const argv[] = {"./bin/manage", "migrate", NULL};
+	blx_exec_opts opts = BLX_EXEC_OPTS_INIT;
+
+	opts.output_fd = 1;
+	opts.error_fd = 2;
+	return blx_service_exec(client, "app", argv, &opts, ret_status, error);
+}
+
 /* Presses Return at the console of a VM. */
 int press_return(blx_client *client, blx_error *error)
 {

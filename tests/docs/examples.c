@@ -141,6 +141,7 @@ static void run_services(blx_client *client, sem_t *done)
 	RUN(follow_logs, client, "absent", -1, stdout);
 	RUN(save_job_logs, client, "absent", stdout);
 	RUN(run_member, "/nonexistent", -1);
+	RUN(migrate_schema, client, &(int){0});
 	RUN(press_return, client);
 	RUN(blx_allow_list_ask, client, "absent", NULL, 0, &(char *){NULL});
 	no_bus.bus_address = "unix:path=/nonexistent";

@@ -105,11 +105,12 @@ def first_size(struct, layout):
 
 
 def inits(ref, path):
-    """Their entries promise the size, and zero in all other fields. None writes beyond the struct
-    of a program that was built with the release that added the struct."""
+    """Their entries promise the size, and zero or no descriptor in all other fields. None writes
+    beyond the struct of a program that was built with the release that added the struct."""
     library = ctypes.CDLL(path)
     sizes = "".join(file.read_text() for file in root.glob("tests/abi/sizes-*.txt"))
     released = dict(line.split() for line in sizes.splitlines())
+    entries = {function["name"]: function["doc"] for function in ref.api["functions"]}
     for struct in ref.api["structs"]:
         if struct["init"] and hasattr(library, struct["init"]):
             fields = [(field["name"], c_type(field)) for field in struct["fields"]]
@@ -117,9 +118,10 @@ def inits(ref, path):
             value, size = layout(), first_size(struct, layout)
             ctypes.memset(ctypes.byref(value), 0xff, ctypes.sizeof(value))
             getattr(library, struct["init"])(ctypes.byref(value))
+            no_fd = -1 if "its descriptors to -1" in entries[struct["init"]] else 0
             if value.size != size or set(bytes(value)[size:]) - {0xff} or any(
-                    getattr(value, name) for name, _ in fields[1:]
-                    if getattr(layout, name).offset < size):
+                    (getattr(value, name) or 0) != (no_fd if name.endswith("_fd") else 0)
+                    for name, _ in fields[1:] if getattr(layout, name).offset < size):
                 yield f"{struct['init']} does not do what its entry says"
             if size > int(released.get(struct["name"], size)):
                 yield f"{struct['init']} overflows the struct of an old program: see BLX_GROWN_INIT"

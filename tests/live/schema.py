@@ -26,6 +26,7 @@ QUIET = {"node-run", "guard", "gate", "lock"} | {
     "logs", "svc-logs", "svc-release", "svc-can-run", "svc-migrate", "vm-can-run", "vm-import", "vm-migrate",
     "vm-restart", "migrate-show", "migrate-abort", "job-logs", "job-wait"} | {
     "drbd-promote", "drbd-demote", "drbd-monitor", "drbd-fence-peer"} | {  # see drbd.sh
+    "exec"} | {  # see debian/users.sh
     "setup"} | {  # changes its host: see ../docs/tutorial.sh
     "node-confirm-off"} | {  # needs a silent host: see stay.sh
     "vm-logs", "vm-console", "vm-balloon", "vm-copy-disks"}  # see channels.sh

@@ -25,6 +25,7 @@ fresh_disk() { # I
 	rm "$disk/etc/blixard.units"
 	install -m 644 "$data/blixard.conf" "$disk/etc/"
 	install -m 644 -t "$disk/usr/lib/systemd/system" "$data"/blixard-logs{.socket,@.service}
+	install -m 644 -t "$disk/usr/lib/systemd/system" "$data"/blixard-exec{.socket,@.service}
 	install "$curl" "$disk/usr/bin/"
 	for library in $(ldd "$curl" "$BLIXARD_HELPER" | awk '$2 == "=>" { print $3 }' | sort -u); do
 		[ -e "$debian$library" ] || install -D -t "$disk/usr/lib" "$library"

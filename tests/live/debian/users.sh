@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Users of definitions, on two Debian hosts that do not trust the cluster.
+# Users of definitions and "blixard exec", on two Debian hosts that do not trust the cluster.
 # shellcheck source-path=SCRIPTDIR disable=SC2154,SC2016,SC1003 # dir is of lib.sh; the hosts expand their commands
 BLX_LIVE_DIR=/tmp
 here=$(realpath "$(dirname "$0")")
@@ -76,8 +76,92 @@ differences() {
 	expect 1 "hides line" host_in 2 blixard node check-list --strict
 }
 
+x() { b exec "$@"; }
+group_of() { echo "$(cat "$dir/h2/cgroup")/system.slice/$1"; } # UNIT of n2
+commands_in() { cat "$(group_of "$1")"/blixard-exec-*/cgroup.procs 2>/dev/null || true; } # UNIT
+has_command() { [ -n "$(commands_in "$1")" ]; }
+has_no_command() { ! compgen -G "$(group_of "$1")/blixard-exec-*"; }
+has_no_helper() { [ -z "$(host_in 2 systemctl list-units --no-legend 'blixard-exec@*')" ]; }
+
+consent() {
+	echo "-- exec needs the host's consent, and root must be named"
+	cat >"$dir/h2/units/own.service" <<-'UNIT'
+		[Service]
+		ExecStart=/bin/sleep infinity
+		Environment=T_UNIT=1 T_BOTH=unit
+		EnvironmentFile=/srv/shared/own.env
+		PrivateTmp=yes
+		ExecStartPre=/bin/touch /tmp/private
+	UNIT
+	printf '%s\n' '# T_NO=1' 'T_BOTH = file  ' "T_A='a\\ b'\"c\\\"\\n\"" 'T_B=a\ "b" \' 'c' 'T_C="two' 'lines"' \
+		'no assignment' 'T_D=' >"$dir/shared/own.env"
+	host_in 2 sh -c 'printf "%s\n" own.service db.service "command /bin/sleep unit=db.service" "env T_*" \
+		"credential pw" >>/etc/blixard.units'
+	printf hunter2 | b secret put pw >/dev/null
+	b apply --wait - >/dev/null <<-YAML
+		services:
+		  own: {on: n2, shared: true, wanted: running, env: {T_OURS: 'a "b" \$c'}}
+		  db: {on: n2, command: [/bin/sleep, infinity], user: app, stop_timeout: 1s, wanted: running,
+		       env: {T_X: x}, secrets: {pw: pw}}
+	YAML
+	expect 7 'add the line "exec db.service user=app"' x db -- true
+	host_in 2 sh -c 'echo "exec *" >>/etc/blixard.units'
+	host_in 1 sh -c 'echo "exec *" >>/etc/blixard.units'
+	expect 7 'add the line "exec own.service user=root"' x own -- true
+	host_in 2 sh -c 'echo "exec own.service user=root" >>/etc/blixard.units'
+}
+
+inside() {
+	local pid
+	echo "-- a command has what its service has"
+	expect 0 "app x hunter2" x db -- sh -c 'echo $(id -un) $T_X $(cat $CREDENTIALS_DIRECTORY/pw)'
+	expect 0 "app app." x app -- sh -c 'echo $USER $BLIXARD_SERVICE'
+	expect 127 "execute nope" x db -- nope
+	expect 4 "no such service or deployment" x nope -- true
+	expect 5 "does not run" x disk -- true
+	expect 0 "" x own -- test -e /tmp/private
+	pid=$(cat "$(group_of own.service)/cgroup.procs")
+	diff -a <(grep -z ^T_ "/proc/$pid/environ" | sort -z) <(x own -- env -0 </dev/null | grep -z ^T_ | sort -z) ||
+		fail "systemd has read other variables"
+	"$here/exec.py" "$BLIXARD" --socket "$dir/h1/sock" --timeout 60s exec db
+	expect 0 "" x db -- sh -c 'setsid sleep 600 & sleep 600 &'
+	until_true 60 has_no_command db.service
+	expect 0 'in db: runs as app: "nope"' host_in 2 journalctl -t blixard-exec SUBJECT=uid:0
+}
+
+# The helper and systemd are paused, so only the guard's killer is left to end the command.
+fenced() {
+	local client helper init status=0
+	echo "-- a command does not outlast the fence of its service"
+	x db -- sh -c "trap '' TERM; exec sleep 600" </dev/null 2>"$dir/fenced" &
+	client=$!
+	pids+=("$client")
+	until_true 60 has_command db.service
+	helper=$(awk '$1 == "PPid:" { print $2 }' "/proc/$(commands_in db.service)/status")
+	init=$(awk '$1 == "PPid:" { print $2 }' "/proc/$helper/status")
+	freeze "$helper"
+	freeze "$init"
+	kill -9 "$(sort -n "$(group_of blixard-guard.service)/cgroup.procs" | head -n 1)"
+	until_true 60 grep -qx 'populated 0' "$(group_of db.service)/cgroup.events"
+	kill -CONT "$helper" "$init"
+	wait "$client" || status=$?
+	[ $status = 5 ] || fail "exit $status: $(cat "$dir/fenced")"
+	expect 0 "the service has stopped" cat "$dir/fenced"
+}
+
 two_hosts
 joins_and_serves
 refusals
 differences
+consent
+inside
+echo "-- a command ends with a client that is killed"
+"$BLIXARD" --socket "$dir/h1/sock" --timeout 60s exec own -- sleep 600 </dev/null &
+pids+=($!)
+until_true 60 has_command own.service
+kill -9 "${pids[-1]}"
+wait "${pids[-1]}" 2>/dev/null || true
+fenced
+until_true 60 has_no_command own.service
+until_true 60 has_no_helper
 echo "OK"
