@@ -94,6 +94,7 @@ plan_rollouts = executable('plan-rollouts', files('rollouts.c'),
 test('plan-rollouts', plan_rollouts, suite: 'unit', timeout: 120)
 
 subdir('lifecycle')
+subdir('pairs')
 subdir('sequences')
 if with_sim
   subdir('members')
