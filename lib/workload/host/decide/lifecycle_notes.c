@@ -65,6 +65,15 @@ static void note_late_stop(const struct blx__poll *poll, struct blx__agent_step 
 	}
 }
 
+/* A maintenance has ended the wait of a restart for another service. */
+static void note_ended_wait(const struct blx__poll *poll, struct blx__agent_step *step)
+{
+	if (poll->situation.goal == BLX__GOAL_MAINTAIN && poll->wish->awaits != 0 &&
+		!blx__agent_step_reports(step)) {
+		step->is_note = true; /* with no reason */
+	}
+}
+
 /* Reports that the service manager does not answer, so that a waiting operator can read why. */
 static void note_silence(const struct blx__poll *poll, struct blx__agent_step *step)
 {
@@ -195,6 +204,7 @@ void blx__poll_add_notes(const struct blx__poll *poll, struct blx__agent_step *e
 	}
 	if (runs && !effects->is_note) {
 		note_late_stop(poll, effects);
+		note_ended_wait(poll, effects);
 	}
 	if (runs ? is_interrupted(poll) : is_stopped_by_eviction(poll)) {
 		note_interruption(poll, effects);

@@ -107,6 +107,13 @@ static enum blx__goal goal_of_job(const struct blx__poll *poll)
 	}
 }
 
+/* A start that waits for another service is reported as Stopped (start_order.c). */
+static bool is_start_pending(const struct blx__agent_wish *wish)
+{
+	return wish->seen == BLX_SERVICE_UNKNOWN ||
+	       (wish->seen == BLX_SERVICE_STOPPED && wish->awaits != 0 && wish->failures == 0);
+}
+
 /* A restart with another stop timeout waits for the leader, which acts only after a migration. The
  * migration must not wait for that restart. */
 static enum blx__goal goal_of_service(const struct blx__poll *poll)
@@ -122,8 +129,7 @@ static enum blx__goal goal_of_service(const struct blx__poll *poll)
 	if (blx__poll_is_restart_due(poll)) {
 		return BLX__GOAL_RESTART;
 	}
-	return wish->is_suspended && wish->seen != BLX_SERVICE_UNKNOWN &&
-			       wish->restart <= wish->restarted
+	return wish->is_suspended && !is_start_pending(wish) && wish->restart <= wish->restarted
 		       ? BLX__GOAL_MAINTAIN
 		       : BLX__GOAL_RUN;
 }
