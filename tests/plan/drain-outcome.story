@@ -16,3 +16,10 @@ then the node record of a has "drain_result":"Pending" for 3 s
 when web is repaired on a
 then web runs on b within 20 s
 then the node record of a has "drain_result":"Done" within 3 s
+
+# A failed node is empty once it has lost its services, although these find no other node.
+when host b is cut off
+when an operator gives b up
+when an operator drains b
+then the node record of b has "drain_result":"Done" within 40 s
+then web runs nowhere

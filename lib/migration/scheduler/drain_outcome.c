@@ -12,6 +12,7 @@
 #include "core/base/presence.h"
 #include "migration/scheduler/drain.h"
 #include "store/record/service/on_node.h"
+#include "store/record/service/use.h"
 #include "workload/leader/decide/colocation/members.h"
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/scene/scene_index.h"
@@ -126,11 +127,27 @@ static void add_service(struct blx__scene *scene, const struct blx__scene_servic
 	}
 }
 
-/* The scene may lack a step of another group, but it has the use that the step wrote. */
-static bool is_in_use(const struct blx__scene *scene, const char *node)
+/* If the use cannot be read, it may have. */
+static bool has_node(const struct blx__scene *scene, const char *name, const char *node)
+{
+	struct blx__service_use use;
+	uint64_t revision;
+
+	if (blx__scene_read_as(scene, &blx__use_record, name, &use, &revision) != 0) {
+		return true;
+	}
+	blx__free(use.extra);
+	return strcmp(use.node, node) == 0;
+}
+
+/* The scene may lack a step of another group, but it has the use that the step wrote. A failed host
+ * confirms no stop, so a use there counts only until the service has lost the node. */
+static bool is_in_use(const struct blx__scene *scene, const struct blx__scene_node *node)
 {
 	for (size_t i = 0; scene->share.is_sharded && i < scene->uses_count; i++) {
-		if (strcmp(scene->uses[i]->host, node) == 0) {
+		if (strcmp(scene->uses[i]->host, node->name) == 0 &&
+			(node->facts.status != BLX_HOST_FAILED ||
+				has_node(scene, scene->uses[i]->name, node->name))) {
 			return true;
 		}
 	}
@@ -156,7 +173,7 @@ static struct outcome judge_drain(struct blx__scene *scene, const struct blx__sc
 	for (size_t i = 0; outcome.result == BLX__RESULT_DONE && i < scene->services_count; i++) {
 		add_service(scene, scene->services[i], node, &outcome);
 	}
-	if (outcome.result == BLX__RESULT_DONE && is_in_use(scene, node->name)) {
+	if (outcome.result == BLX__RESULT_DONE && is_in_use(scene, node)) {
 		outcome.result = BLX__RESULT_PENDING;
 	}
 	return outcome;
