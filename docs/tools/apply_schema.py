@@ -38,6 +38,9 @@ DURATION, MILLICPUS = 2, 5
 WANTED = {"description": "Running or Stopped, in any case. Default: as it is; a new one is stopped.",
           "type": ["string", "null"], "examples": ["Running", "Stopped"],
           "pattern": "^([Rr][Uu][Nn][Nn][Ii][Nn][Gg]|[Ss][Tt][Oo][Pp][Pp][Ee][Dd])$"}
+# Only a file has it: "apply" stores the checksum of what it names.
+PROGRAM_PATH = {"description": "An archive, a directory or a single program, relative to this file.",
+                "type": ["string", "null"], "minLength": 1}
 
 
 def string(pattern: str | None = None) -> Json:
@@ -65,6 +68,8 @@ REFINED: dict[str, Json] = {
     "service.manager": string("^(system|user|user:[0-9]+|driver:.+)?$"),
     "service.command": {"allOf": [{"items": [{"maxLength": 255}]}]},  # the program
     "service.address": string(),
+    "program.url": string("^(https?://[!-~]+)?$"),
+    "program.sha256": string("^([0-9a-f]{64})?$"),
     "service.colocation": string(),
     "service.env": {"propertyNames": {"pattern": "^[A-Za-z_][A-Za-z0-9_]*$"}},
     "service.secrets": {"additionalProperties": file_entry({}, "from")},
@@ -184,6 +189,8 @@ class Definitions:
         if row["type"] == "object":
             schema = {"type": ["object", "string"] if row.get("parsed") else ["object"],
                       "properties": self.properties(name, row["fields"], {}), "additionalProperties": False}
+            if name == "program":
+                schema["properties"] = {"path": PROGRAM_PATH} | schema["properties"]
         elif row["type"] == "objects":
             schema = {"type": ["array"], "maxItems": row["max"],
                       "items": self.item(name.removesuffix("s"), row["fields"])}

@@ -14,6 +14,7 @@
 #include "store/record/service/health_check.h"
 #include "store/record/service/port_variables.h"
 #include "store/record/service/run_user.h"
+#include "store/record/service/program.h"
 #include "store/record/service/unit_strings.h"
 #include "store/record/table/defined.h"
 #include "store/record/table/names.h"
@@ -54,10 +55,8 @@ int blx__service_unit_check(const char *name, const struct blx__service *service
 		return blx__error_set(error, BLX_EINVAL, "service %s: %s", name,
 			blx__service_address_fault(service));
 	}
-	if (!is_workload && service->command_count > 0 && service->command[0] != '/') {
-		return blx__error_set(error, BLX_EINVAL,
-			"service %s: \"%.80s\": the program must be an absolute path", name,
-			service->command);
+	if (blx__program_check(name, service, error) != 0) {
+		return BLX_EINVAL;
 	}
 	(void)snprintf(unit, sizeof unit, "%s.service", name);
 	if (is_workload && service->unit[0] == '\0' && !blx__unit_name_ok(unit)) {

@@ -22,7 +22,8 @@ static const char *const *const fields_of[] = {
 		"seen_user", "seen_uid", "readiness", "loopback_only", "unreachable_ports",
 		"restarted", "started_with", "inputs_digest", "inputs_changed", "failed_at",
 		"killed", "job_state", "job_exit", "fence_agreed", "fence_epoch", "restart_digest",
-		"restart_pid", "assigned_ports", "reload_failed", "reload_error"),
+		"restart_pid", "assigned_ports", "reload_failed", "reload_error", "started_program",
+		"awaits_program"),
 	[BLX__WRITER_DERIVED] = FIELDS("state", "timestamp", "outcomes", "reason", "detail"),
 };
 

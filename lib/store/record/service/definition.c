@@ -84,6 +84,7 @@ int64_t blx__service_command_digest(const struct blx__service *service)
 	if (service->user[0] != '\0') { /* without its NUL, so it is no word of the command */
 		crc = blx__crc32c(crc, service->user, strlen(service->user));
 	}
+	crc = blx__crc32c(crc, service->program.sha256, strlen(service->program.sha256));
 	return (int64_t)blx__inputs_crc(crc, service) + 1;
 }
 

@@ -5,6 +5,7 @@
 #include "store/record/service/driver_name.h"
 #include "store/record/table/net.h"
 #include "store/record/service/ports.h"
+#include "store/record/service/program.h"
 #include "store/record/table/words.h"
 
 #include <stdlib.h>
@@ -190,9 +191,6 @@ static const char *fault_of_kind(const struct blx__check *check)
 	if (check->port[0] != '\0' && !is_http(check)) {
 		return "\"port\" belongs to http and https; a TCP check is written as tcp: PORT";
 	}
-	if (check->command_count > 0 && check->command[0] != '/') {
-		return "the program of its command must be an absolute path";
-	}
 	if (check->every != 0 && check->every < BLX__CHECK_EVERY_MIN_MS) {
 		return "\"every\" must be at least 100ms";
 	}
@@ -237,6 +235,11 @@ const char *blx__check_fault(const struct blx__service *service)
 
 	if (fault != NULL) {
 		return fault;
+	}
+	if (check->command_count > 0 && !blx__program_may_run(service, check->command)) {
+		return blx__service_has_program(service)
+			       ? "the program of its command must be a path such as ./bin/check"
+			       : "the program of its command must be an absolute path";
 	}
 	if ((is_http(check) || check->tcp[0] != '\0') &&
 		!blx__service_declares_port(service, check_port_name(service))) {

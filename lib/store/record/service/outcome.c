@@ -154,7 +154,9 @@ static void service_judge_start(
 	char cause[BLX_CAUSE_SIZE];
 
 	if (blx__service_is_ready(service)) {
-		outcome->result = has_proof ? BLX__RESULT_DONE : BLX__RESULT_PENDING;
+		outcome->result = has_proof && service->restarted >= service->restart
+					  ? BLX__RESULT_DONE
+					  : BLX__RESULT_PENDING;
 	} else if (service->owner[0] == '\0') {
 		if (service->reason == BLX_REASON_NO_PLACE ||
 			service->reason == BLX_REASON_NO_DATA) {

@@ -5,6 +5,7 @@
 #include "core/base/time.h"
 #include "store/record/table/names.h"
 #include "store/record/service/host_id.h"
+#include "store/record/service/program.h"
 #include "store/record/service/ready.h"
 #include "store/record/service/waiver.h"
 
@@ -111,6 +112,10 @@ static enum blx__verdict_cause cause_of_unready(const struct blx__service *servi
 	if (service->withdrawn) {
 		return BLX__BECAUSE_WITHDRAWN;
 	}
+	if (reason == BLX_REASON_PROGRAM_PENDING || (!runs && reason != BLX_REASON_START_FAILED &&
+							    blx__service_lacks_program(service))) {
+		return BLX__BECAUSE_FETCHING;
+	}
 	if (!restarts && (has_failed || service->state == BLX_SERVICE_FAILED) &&
 		reason != BLX_REASON_DEPENDENCY_PENDING &&
 		(is_owned || reason != BLX_REASON_NONE)) {
@@ -162,6 +167,8 @@ struct blx__service_facts blx__service_facts_of(const struct blx__service *servi
 	} else if (!blx__service_is_ready(service)) {
 		facts.cause =
 			cause_of_unready(service, is_current ? service->reason : BLX_REASON_NONE);
+		facts.has_detail = facts.has_detail && (facts.cause != BLX__BECAUSE_FETCHING ||
+							       service->owner[0] == '\0');
 	} else if (says_silent(service->reason)) {
 		facts.cause = BLX__BECAUSE_AWAITS_HOST;
 		facts.needs_lease = facts.needs_lease && service->reason != BLX_REASON_NODE_SILENT;

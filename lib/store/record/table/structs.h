@@ -227,7 +227,7 @@ struct blx__service {
 
 	struct blx__program program;
 	int awaits_program;       /* 1: its owner reports that it lacks that program */
-	char started_program[65]; /* the SHA-256 of the one that its owner has started last */
+	char started_program[65]; /* the SHA-256 of the program that its owner started last */
 
 	/* Its data (service/data.h). */
 	struct blx__data data;

@@ -144,6 +144,18 @@ static const struct blx__field leftovers_fields[] = {
 const struct blx__record blx__leftovers_record =
 	PART("leftovers", struct blx__leftovers, leftovers_fields);
 
+static const char *const deliveries[] = {"Fetching", "Present", "Slow", "Failed", "Unneeded", NULL};
+
+static const struct blx__field program_row_fields[] = {
+	{TEXT(struct blx__program_row, id), ALWAYS},
+	{ENUM(struct blx__program_row, state, deliveries)},
+	{TEXT(struct blx__program_row, service)},
+	{TEXT(struct blx__program_row, cause)},
+};
+
+static const struct blx__record program_row_record =
+	PART("a program", struct blx__program_row, program_row_fields);
+
 static const struct blx__field unit_report_fields[] = {
 	{OBJECT(struct blx__unit_report, leftovers, &blx__leftovers_record),
 		ADDED(BLX__FORMAT_LEFTOVERS)},
@@ -152,6 +164,8 @@ static const struct blx__field unit_report_fields[] = {
 	{TEXT(struct blx__unit_report, list_fault), ADDED(BLX__FORMAT_FITNESS)},
 	{TEXTS(struct blx__unit_report, unchecked), ADDED(BLX__FORMAT_FITNESS)},
 	{TEXT(struct blx__unit_report, list_hidden), ADDED(BLX__FORMAT_USERS)},
+	{OBJECTS(struct blx__unit_report, programs, &program_row_record),
+		ADDED(BLX__FORMAT_PROGRAMS)},
 };
 
 const struct blx__record blx__unit_report_record =

@@ -7,6 +7,7 @@
 #include "store/record/service/driver_name.h"
 #include "store/record/service/health_check.h"
 #include "store/record/service/run_user.h"
+#include "store/record/service/program.h"
 #include "store/record/table/structs.h"
 #include "store/record/table/types_impl.h"
 
@@ -115,6 +116,16 @@ static const struct blx__field data_fields[] = {
 };
 
 static const struct blx__record data_record = PART("the data of a service", DATA, data_fields);
+
+static const struct blx__field program_fields[] = {
+	{RULED(struct blx__program, url, &blx__rule_program_url),
+		.help = "From which hosts download the package. It needs sha256."},
+	{RULED(struct blx__program, sha256, &blx__rule_sha256),
+		.help = "The checksum of the package."},
+};
+
+static const struct blx__record program_record =
+	PART("a program", struct blx__program, program_fields);
 
 static const struct blx__field stamp_fields[] = {
 	{COUNTER(STAMP, id)},
@@ -233,9 +244,14 @@ static const struct blx__field service_fields[] = {
 	{CONSTRAINTS(SERVICE)},
 	{RULED(SERVICE, manager, &blx__rule_service_manager), .is_first = true,
 		DEFINED("system (the default), user, user:UID or driver:NAME.")},
+	{OBJECT(SERVICE, program, &program_record), ADDED(BLX__FORMAT_PROGRAMS), .is_first = true,
+		.is_parsed = true, .pairs = "url=https://example.org/app.tar.gz,sha256=CHECKSUM",
+		.example = "{path: dist/app.tar.gz}",
+		DEFINED("The files that the cluster delivers to its hosts. The command runs in "
+			"their directory.")},
 	{WORDS(SERVICE, command), .is_first = true,
-		DEFINED("The program, by its absolute path, and an item for each argument. "
-			"Default: the unit is installed on the hosts.")},
+		DEFINED("The program, by its absolute path or one in the delivered files, and an "
+			"item for each argument. Default: the unit is installed on the hosts.")},
 	{RULED(SERVICE, user, &blx__rule_user), ADDED(BLX__FORMAT_USERS),
 		DEFINED("The user that runs the command. Hosts make a missing one. Default: each "
 			"host's list decides; for a delivered program, blx-NAME.")},
@@ -323,6 +339,8 @@ static const struct blx__field service_fields[] = {
 	{COUNTER(SERVICE, restarted), HARMLESS},
 	{COUNTER(SERVICE, restart_digest), ADDED(BLX__FORMAT_OUTCOMES), HARMLESS},
 	{COUNTER(SERVICE, restart_pid), ADDED(BLX__FORMAT_OUTCOMES), HARMLESS},
+	{TEXT(SERVICE, started_program), ADDED(BLX__FORMAT_PROGRAMS), HARMLESS},
+	{BOOL(SERVICE, awaits_program), ADDED(BLX__FORMAT_PROGRAMS), HARMLESS},
 	{COUNTER(SERVICE, started_with), ADDED(BLX__FORMAT_HOST_REPORTS), HARMLESS},
 	{COUNTER(SERVICE, failures), HARMLESS},
 	{TIME(SERVICE, failed_at), HARMLESS},
