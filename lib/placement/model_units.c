@@ -3,6 +3,7 @@
 #include "placement/model_impl.h"
 
 #include "core/base/mem.h"
+#include "store/record/service/program.h"
 
 #include <string.h>
 
@@ -10,7 +11,8 @@
 static struct blx__plan_units *units_create(const struct blx__unit_report *report)
 {
 	size_t size = report->units_count * sizeof report->units[0];
-	struct blx__plan_units *units = blx__calloc(1, sizeof *units + size);
+	size_t programs_size = report->programs_count * sizeof report->programs[0];
+	struct blx__plan_units *units = blx__calloc(1, sizeof *units + size + programs_size);
 	size_t i;
 
 	if (units == NULL) {
@@ -19,6 +21,8 @@ static struct blx__plan_units *units_create(const struct blx__unit_report *repor
 	units->is_full = report->full != 0;
 	units->count = report->units_count;
 	memcpy(units->rows, report->units, size);
+	units->programs = memcpy(units->rows + units->count, report->programs, programs_size);
+	units->programs_count = report->programs_count;
 	blx__unit_rows_sort(units->rows, units->count);
 	for (i = 0; i < units->count; i++) {
 		units->has_active = units->has_active || units->rows[i].active;
@@ -71,4 +75,14 @@ struct blx__unit_row blx__model_unit_row(
 		units != NULL ? blx__unit_rows_find(units->rows, units->count, service) : NULL;
 
 	return row != NULL ? *row : (struct blx__unit_row){.fault = BLX__UNIT_FAULT_NONE};
+}
+
+const struct blx__program_row *blx__model_program_row(
+	const blx_place_model *model, const struct blx__plan_node *node, const char *sha256)
+{
+	const struct blx__plan_units *units = blx__model_units(model, node);
+
+	return units != NULL
+		       ? blx__program_rows_find(units->programs, units->programs_count, sha256)
+		       : blx__program_rows_find(NULL, 0, sha256);
 }

@@ -243,6 +243,13 @@ static bool lacks_data(const blx_place_plan *plan, const struct blx__plan_node *
 		       &plan->request.data, blx__word_text(&plan->model->words, node->name));
 }
 
+static bool lacks_program(const blx_place_plan *plan, const struct blx__plan_node *node)
+{
+	return plan->request.program[0] != '\0' &&
+	       blx__model_program_row(plan->model, node, plan->request.program)->state !=
+		       BLX__DELIVERY_PRESENT;
+}
+
 uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_node *node)
 {
 	const struct blx__place_request *request = &plan->request;
@@ -263,6 +270,7 @@ uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_no
 		  bit(request->ports.count > 0 && blx__plan_port_holder(plan, node) != NULL,
 			  BLX__REASON_PORT) |
 		  bit(lacks_data(plan, node), BLX__REASON_DATA) |
+		  bit(lacks_program(plan, node), BLX__REASON_PROGRAM) |
 		  bit(repels(plan, node), BLX__REASON_TAINT) |
 		  bit(blx__plan_unit_fault(plan, node) != BLX__UNIT_FAULT_NONE, BLX__REASON_UNIT);
 	for (i = 0; i < request->constraints_count; i++) {
@@ -476,8 +484,7 @@ struct blx__place_request blx__place_request_of(
 	const char *name, const struct blx__service *service)
 {
 	const char *driver = blx__manager_driver(service->manager);
-
-	return (struct blx__place_request){.name = name,
+	struct blx__place_request request = {.name = name,
 		.driver = driver != NULL ? driver : "",
 		.group = service->group[0] != '\0' ? service->group : NULL,
 		.cpu = service->cpu,
@@ -486,6 +493,9 @@ struct blx__place_request blx__place_request_of(
 		.data = blx__data_tie_of(service),
 		.constraints = service->constraints,
 		.constraints_count = service->constraints_count};
+
+	memcpy(request.program, service->program.sha256, sizeof request.program - 1);
+	return request;
 }
 
 int blx__model_add_request(

@@ -117,6 +117,19 @@ static void port_text(
 		blx__word_text(&plan->model->words, holder->name));
 }
 
+static void program_text(
+	const blx_place_plan *plan, const struct blx__plan_node *node, char *to, size_t size)
+{
+	const struct blx__program_row *row =
+		blx__model_program_row(plan->model, node, plan->request.program);
+
+	if (row->state == BLX__DELIVERY_FAILED) {
+		(void)snprintf(to, size, "cannot get the program: %.230s", row->cause);
+	} else {
+		(void)snprintf(to, size, "has not fetched the program yet");
+	}
+}
+
 static const char *status_text(const struct blx__plan_node *node)
 {
 	if (node->gone) {
@@ -179,6 +192,9 @@ void blx__plan_reason_text(const blx_place_plan *plan, const struct blx__plan_no
 		break;
 	case BLX__REASON_DATA:
 		blx__data_tie_explain(&plan->request.data, ret_text, BLX_PLACE_REASON_SIZE);
+		break;
+	case BLX__REASON_PROGRAM:
+		program_text(plan, node, ret_text, BLX_PLACE_REASON_SIZE);
 		break;
 	case BLX__REASON_TAINT:
 		taints_text(plan, node, ret_text, BLX_PLACE_REASON_SIZE);

@@ -261,11 +261,11 @@ void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves)
  * other code handles, and ports: each of two services with one port would seem to be at fault. */
 static bool is_out_of_place(struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	const uint64_t others = UINT64_C(1) << BLX__REASON_STATUS |
-				UINT64_C(1) << BLX__REASON_HEALTH |
-				UINT64_C(1) << BLX__REASON_UNMANNED |
-				UINT64_C(1) << BLX__REASON_UNIT | UINT64_C(1) << BLX__REASON_CPU |
-				UINT64_C(1) << BLX__REASON_MEMORY | UINT64_C(1) << BLX__REASON_PORT;
+	const uint64_t others =
+		UINT64_C(1) << BLX__REASON_STATUS | UINT64_C(1) << BLX__REASON_HEALTH |
+		UINT64_C(1) << BLX__REASON_UNMANNED | UINT64_C(1) << BLX__REASON_UNIT |
+		UINT64_C(1) << BLX__REASON_CPU | UINT64_C(1) << BLX__REASON_MEMORY |
+		UINT64_C(1) << BLX__REASON_PORT | UINT64_C(1) << BLX__REASON_PROGRAM;
 	const blx_place_model *model = blx__scene_model(scene);
 	const struct blx__plan_node *node =
 		model != NULL ? blx__model_node(model, service->owner) : NULL;

@@ -131,7 +131,7 @@ static void add_services(const struct blx__reconcile *reconcile, struct blx__met
 		const char *label;
 	} causes[] = {{BLX_REASON_NO_PLACE, "place"}, {BLX_REASON_DEPENDENCY_PENDING, "dependency"},
 		{BLX_REASON_GATE_PENDING, "gate"}, {BLX_REASON_NODE_SILENT, "silent_host"},
-		{BLX_REASON_NO_DATA, "data"}};
+		{BLX_REASON_NO_DATA, "data"}, {BLX_REASON_PROGRAM_PENDING, "program"}};
 	const struct blx__scene *scene = &reconcile->scene;
 	bool leads = reconcile->term != 0 && reconcile->term != BLX__RECONCILE_REMOTE &&
 		     reconcile->is_prepared;
@@ -147,7 +147,8 @@ static void add_services(const struct blx__reconcile *reconcile, struct blx__met
 		}
 	}
 	blx__metric_begin(out, BLX__GAUGE, "services_waiting",
-		"Services and VMs that wait, by cause: place, dependency, gate, silent_host or "
+		"Services and VMs that wait, by cause: place, dependency, gate, silent_host, "
+		"program or "
 		"data. Only on the leader.");
 	for (size_t k = 0; leads && k < sizeof causes / sizeof causes[0]; k++) {
 		blx__metric_value(out, BLX__LABELS("cause", causes[k].label), waiting[k]);

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/time.h"
 #include "workload/leader/decide/deciders.h"
+#include "workload/leader/decide/place/program.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -159,7 +160,8 @@ bool blx__gates_owner_lacks_unit(struct blx__scene *scene, const struct blx__sce
 	model = blx__scene_model(scene);
 	node = model != NULL ? blx__model_node(model, service->owner) : NULL;
 	return node != NULL &&
-	       blx__model_unit_row(model, node, service->name).fault != BLX__UNIT_FAULT_NONE;
+	       (blx__model_unit_row(model, node, service->name).fault != BLX__UNIT_FAULT_NONE ||
+		       blx__program_on_owner(scene, service) == BLX__DELIVERY_FAILED);
 }
 
 bool blx__gates_owner_lacks_port(struct blx__scene *scene, const struct blx__scene_service *service,

@@ -9,6 +9,7 @@
 #include "workload/leader/decide/colocation/members.h"
 #include "workload/leader/decide/gates.h"
 #include "workload/leader/decide/place/data.h"
+#include "workload/leader/decide/place/program.h"
 #include "placement/place.h"
 #include "store/record/service/address.h"
 #include "store/record/service/explanation.h"
@@ -98,7 +99,8 @@ static bool prefers_other(const struct blx__colocated *member, const char *node)
 /* A start moves no running service. A drain migrates them, so that it can roll back. */
 static bool must_leave_home(struct placing *placing)
 {
-	const uint64_t status = UINT64_C(1) << BLX__REASON_STATUS;
+	const uint64_t status = UINT64_C(1) << BLX__REASON_STATUS | UINT64_C(1)
+									    << BLX__REASON_PROGRAM;
 	const struct blx__colocated *self = placing->self;
 
 	return self->entry->node[0] != '\0' &&
@@ -260,6 +262,17 @@ static enum verdict decide(struct placing *placing)
 	return placing->home != NULL ? verdict : place_all(placing);
 }
 
+/* No start fails while a member's program is on its way. */
+static void note_programs(struct placing *placing)
+{
+	BLX__COLOCATION_FOREACH (member, &placing->all) {
+		if (blx__colocated_is_wanted(member) &&
+			blx__program_is_awaited(&member->hand, &placing->why)) {
+			return;
+		}
+	}
+}
+
 /* Returns BLX__PLACED_GIVEN if the members that are changed have the node. */
 static enum blx__placed assign(struct placing *placing)
 {
@@ -292,6 +305,9 @@ enum blx__placed blx__colocation_place(struct blx__scene *scene,
 	for (placing.self = placing.all.members; placing.self->entry != service; placing.self++) {
 	}
 	verdict = decide(&placing);
+	if (verdict == NO_PLACE) {
+		note_programs(&placing);
+	}
 	verdict = verdict != GIVE || blx__hand_take_unit(&placing.self->hand, &placing.why)
 			  ? verdict
 			  : NO_PLACE;

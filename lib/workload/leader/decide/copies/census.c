@@ -165,7 +165,7 @@ static enum blx__copy_phase phase_of(const struct blx__copies *copies, const str
 	if (copy->lacks_lease) {
 		return BLX__COPY_LEAVING;
 	}
-	if (node == NULL || is_at_fault(copy)) {
+	if (node == NULL || is_at_fault(copy) || blx__copy_lacks_program(copies, copy)) {
 		return BLX__COPY_DEAD;
 	}
 	if (service->owner[0] == '\0' && service->reason == BLX_REASON_NO_PLACE &&

@@ -70,6 +70,20 @@ static size_t best_of(const struct blx__copies *copies, const blx_place_plan *pl
 	return best;
 }
 
+/* Returns whether the copy must wait for a node that is fetching its program. */
+static bool note_lacks(struct blx__copies *copies, const blx_place_plan *plan, int role,
+	const struct blx__copy *replaced)
+{
+	bool waits = false;
+
+	for (size_t i = 0; plan->request.program[0] != '\0' && i < copies->model->nodes_count;
+		i++) {
+		waits |= is_open(copies, role, i, replaced) &&
+			 blx__copies_note_lack(copies, plan, role, i);
+	}
+	return waits;
+}
+
 static size_t find_node(
 	struct blx__copies *copies, int role, const struct blx__copy *replaced, bool must_be_sound)
 {
@@ -83,7 +97,9 @@ static size_t find_node(
 	if (replaced != NULL) {
 		blx__copies_count_on(copies, replaced->node, -1);
 	}
-	if (blx__place(copies->model, &request, &plan, NULL) == 0) {
+	(void)blx__place(copies->model, &request, &plan, NULL);
+	if (plan != NULL && !note_lacks(copies, plan, role, replaced) &&
+		blx_place_plan_node(plan) != NULL) {
 		node = best_of(copies, plan, role, replaced, must_be_sound);
 	}
 	if (replaced != NULL) {
@@ -167,6 +183,9 @@ void blx__copies_wait_for_capacity(struct blx__copies *copies, int role)
 	char node[BLX_NAME_SIZE];
 	size_t i = 0;
 
+	if (blx__copies_wait_for_program(copies, role)) {
+		return;
+	}
 	copies->waits_for = BLX__WAITS_FOR_CAPACITY;
 	copies->why_is_of_host = false;
 	if (explain_port(copies, role) || !blx__hand_choose(&hand, NULL, node, &copies->why)) {

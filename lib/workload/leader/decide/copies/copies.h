@@ -6,6 +6,7 @@
  *	deployments.c  which deployments need a decision
  *	census.c       what each copy is good for
  *	choose.c       the node for a new copy
+ *	program.c      the nodes that lack a delivered program
  *	states.c       the table of states: which version a copy gets, and which copy goes first
  *	copies.c       how many copies there are, and where
  *	failures.c     the nodes on which a version keeps failing
@@ -81,6 +82,13 @@ struct blx__copies_node {
 	bool has_unhealthy[BLX__TEMPLATE_ROLES]; /* among its staying copies */
 };
 
+/* Nodes that would have got a copy, if they had its program. Borrowed from the model; NULL: none.
+ */
+struct blx__copies_lack {
+	const struct blx__plan_node *fetching;
+	const struct blx__plan_node *failed;
+};
+
 /* One deployment in one look. */
 struct blx__copies {
 	struct blx__scene *scene;
@@ -118,10 +126,12 @@ struct blx__copies {
 	size_t minimum;
 	unsigned last_number; /* of the copy that this look has created last */
 	bool is_blocked;      /* the target's template finds no node, or lacks an input */
-	bool is_held;         /* a ready copy has its turn, but the target's "after" is not ready */
-	bool is_promotable;   /* the target has its canaries, and they are healthy */
-	int waits_for;        /* enum blx__deployment_wait */
-	bool why_is_of_host;  /* why has what a host reports, and no figure that keeps changing */
+	bool is_held;         /* a copy has its turn, but waits for its "after" or its program */
+	bool lacks_program;   /* the target finds no node, because a host cannot get its program */
+	struct blx__copies_lack lacks[BLX__TEMPLATE_ROLES];
+	bool is_promotable;  /* the target has its canaries, and they are healthy */
+	int waits_for;       /* enum blx__deployment_wait */
+	bool why_is_of_host; /* why has what a host reports, and no figure that keeps changing */
 	struct blx__why why;
 	bool is_written; /* a move replaces the record, so its versions may be gone */
 
@@ -223,6 +233,19 @@ int blx__copies_compare_nodes(const struct blx__copies *copies, size_t a, size_t
 
 /* Notes that no node fits a new copy, and why. */
 void blx__copies_wait_for_capacity(struct blx__copies *copies, int role);
+
+/* ---- program.c ---- */
+
+/* Notes an open node that only lacks the template's program. Returns whether no node is to get the
+ * copy before that one has it. */
+bool blx__copies_note_lack(
+	struct blx__copies *copies, const blx_place_plan *plan, int role, size_t node);
+
+/* Notes the wait of a copy that has found no node, if its program is the cause. */
+bool blx__copies_wait_for_program(struct blx__copies *copies, int role);
+
+/* Returns whether the copy does not run, and its host cannot get its program. */
+bool blx__copy_lacks_program(const struct blx__copies *copies, const struct blx__copy *copy);
 
 /* ---- copies.c ---- */
 

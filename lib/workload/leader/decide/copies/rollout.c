@@ -11,6 +11,9 @@
 /* How long a new version waits for a missing secret or file, which a script may be about to put. */
 #define INPUTS_DEADLINE_MS INT64_C(5000)
 
+/* Likewise for a program that a host has failed to get, which it tries again. */
+#define PROGRAM_DEADLINE_MS INT64_C(3000)
+
 /* ---- replacing ------------------------------------------------------------------ */
 
 /* The outdated copies that have had their turn, and stay all the same. */
@@ -137,7 +140,7 @@ static void wait_while_blocked(struct blx__copies *copies, bool for_surge)
 	}
 	blx__copies_wait_for_capacity(copies, BLX__TARGET);
 	len = strlen(why->text);
-	if (for_surge) {
+	if (for_surge && !copies->is_held && !copies->lacks_program) {
 		(void)snprintf(why->text + len, sizeof why->text - len,
 			"; min_healthy lets no old copy stop first");
 	}
@@ -370,8 +373,9 @@ static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX]
 	}
 	timer->healthy_max = healthy > timer->healthy_max ? healthy : timer->healthy_max;
 	waited_ms = (scene->mono_ns - timer->progress_ns) / BLX__NS_PER_MS;
-	if (waited_ms >= INPUTS_DEADLINE_MS && copies->is_blocked &&
-		blx__rollout_is_on_trial(copies) && blx__rollout_lacks_inputs(copies, NULL)) {
+	if ((waited_ms >= INPUTS_DEADLINE_MS && copies->is_blocked &&
+		    blx__rollout_is_on_trial(copies) && blx__rollout_lacks_inputs(copies, NULL)) ||
+		(waited_ms >= PROGRAM_DEADLINE_MS && copies->lacks_program && is_stuck(copies))) {
 		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s", copies->why.text);
 		return true;
 	}

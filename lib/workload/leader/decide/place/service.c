@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "workload/leader/decide/place/assign.h"
 #include "workload/leader/decide/place/data.h"
+#include "workload/leader/decide/place/program.h"
 #include "workload/leader/decide/place/vip.h"
 #include "workload/leader/decide/colocation/colocation.h"
 #include "workload/leader/decide/colocation/members.h"
@@ -121,9 +122,15 @@ static enum blx__placed give(struct blx__scene *scene, const struct blx__scene_s
 		return BLX__PLACED_LATER;
 	}
 	blx__gates_stamp(scene, hand.name, hand.service);
-	if (!(blx__hand_returns(&hand, service, node) || choose_last_host(&hand, service, node) ||
-		    choose(&hand, from, avoid, node, &why)) ||
-		!blx__hand_take_unit(&hand, &why)) {
+	if (blx__program_delays_start(&hand, service, &why)) {
+		return blx__hand_no_place(&hand, moves, &why, from);
+	}
+	if (!blx__hand_returns(&hand, service, node) && !choose_last_host(&hand, service, node) &&
+		!choose(&hand, from, avoid, node, &why)) {
+		(void)blx__program_is_awaited(&hand, &why);
+		return blx__hand_no_place(&hand, moves, &why, from);
+	}
+	if (!blx__hand_take_unit(&hand, &why)) {
 		return blx__hand_no_place(&hand, moves, &why, from);
 	}
 	if (blx__scene_is_taken(scene, node) || !blx__hand_assign(&hand, service, node)) {
@@ -163,6 +170,9 @@ static void agree_on_stop_timeout(struct blx__scene *scene,
 {
 	struct blx__hand hand;
 
+	if (blx__program_on_owner(scene, service) != BLX__DELIVERY_PRESENT) {
+		return; /* nothing stops for a program that has not come */
+	}
 	if (!service->shared) {
 		revoke(scene, service, moves, BLX_REASON_NONE, "");
 	} else if (blx__hand_begin(&hand, scene, service->name)) {
@@ -322,6 +332,9 @@ static void look_at_owned(struct blx__scene *scene, const struct blx__scene_serv
 		   has_another_place(scene, service)) {
 		revoke(scene, service, moves, BLX_REASON_UNIT_UNAVAILABLE,
 			"its node cannot run the unit: moving to another node");
+	} else if (blx__program_keeps_down(scene, service) && has_another_place(scene, service)) {
+		revoke(scene, service, moves, BLX_REASON_NONE,
+			"its node has not fetched the program: moving to another node");
 	} else if (node->draining && blx__scene_is_down(service) &&
 		   has_another_place(scene, service)) {
 		revoke(scene, service, moves, BLX_REASON_NODE_DRAINED, "its node is drained");

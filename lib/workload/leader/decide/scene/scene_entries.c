@@ -85,6 +85,8 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->is_ready = blx__service_is_ready(from);
 	to->facts = blx__service_facts_of(from);
 	to->reason = from->reason;
+	memcpy(to->program, from->program.sha256, sizeof to->program - 1);
+	to->program[sizeof to->program - 1] = '\0';
 	to->needs_agreement =
 		from->restart > from->restarted && blx__service_has_new_stop_timeout(from);
 	to->has_outcome_due = blx__service_has_outcome_due(from, false);

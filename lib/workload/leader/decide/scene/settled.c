@@ -35,6 +35,7 @@ static bool owned_is_settled(
 	return service->wanted == BLX_SERVICE_RUNNING && node != NULL && node->is_steady &&
 	       service->lease_epoch >= node->lease_epoch && service->seen != BLX_SERVICE_FAILED &&
 	       !service->needs_agreement && !service->owner_is_barred &&
+	       service->facts.cause != BLX__BECAUSE_FETCHING &&
 	       strcmp(service->seen_node, service->owner) == 0 && blx__heal_is_settled(service) &&
 	       blx__stay_is_settled(service) &&
 	       (!(service->has_address || service->has_ports) || service->passes_check) &&
