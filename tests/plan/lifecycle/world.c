@@ -14,7 +14,7 @@ const char *const kind_names[] = {
 	"exclusive", "restarting", "shared", "data", "vm", "job", "waived"};
 const char *const event_names[] = {"start", "stop", "restart", "move", "maintenance", "crash",
 	"stop-by-hand", "start-by-hand", "check-fails", "start-fails", "stop-hangs", "bus", "lease",
-	"member"};
+	"member", "program"};
 
 static void require(struct world *world, bool holds, const char *violation)
 {
@@ -235,6 +235,11 @@ static void apply_report(struct world *world)
 	struct blx__agent_wish *record = &world->record;
 	const struct blx__agent_step *step = &world->report;
 
+	record->said_awaits_program = world->reports_awaited;
+	if (step->refuses_restart) {
+		record->restarted = record->restart;
+		world->outdated_pid = 0;
+	}
 	if (step->restart_digest != 0) {
 		record->restart_digest = step->restart_digest;
 		record->restart_pid = step->restart_pid;
@@ -346,6 +351,10 @@ static void send_call(struct world *world, const struct blx__agent_step *step)
 			blx__agent_wish_is_to_run(wish) &&
 				(has_lease || wish->shared || world->unit.is_unbound),
 			"a start without permission");
+		require(world,
+			!is_new_run || !wish->said_awaits_program || !has_process(world) ||
+				wish->restart == wish->restarted,
+			"a restart that the record hides");
 	} else {
 		require(world,
 			!blx__agent_wish_is_to_run(wish) || world->unit.state != UNIT_UP ||
@@ -368,8 +377,17 @@ static void send_call(struct world *world, const struct blx__agent_step *step)
 		NULL);
 }
 
+/* As agent_delivery.c. */
+static bool awaits_program(const struct world *world)
+{
+	return world->wish.owned && world->program != PROGRAM_PRESENT &&
+	       world->state.restarted <= world->wish.restarted &&
+	       (world->wish.said_awaits_program || world->start.verb == 0);
+}
+
 static void poll_member(struct world *world)
 {
+	static const blx_error not_found = {.code = BLX_EDEPENDENCY, .message = "not found"};
 	struct blx__agent_view view = {.wish = &world->wish,
 		.lease = world->lease,
 		.is_reporting = world->report_revision != 0,
@@ -380,6 +398,8 @@ static void poll_member(struct world *world)
 		.gate = world->is_gate_open ? BLX__GATE_IS_OPEN : BLX__GATE_IS_CLOSED,
 		.is_unbound = world->unit.is_unbound,
 		.has_data = world->kind == KIND_DATA,
+		.lacks_program = world->program != PROGRAM_PRESENT,
+		.program_error = world->program == PROGRAM_FAILED ? &not_found : NULL,
 		.unready = "sick"};
 	struct blx__agent_step step;
 
@@ -391,9 +411,12 @@ static void poll_member(struct world *world)
 	if (step.verb != 0) {
 		send_call(world, &step);
 	}
-	if ((blx__agent_step_reports(&step) || step.restart_digest != 0) &&
+	if ((blx__agent_step_reports(&step) || step.restart_digest != 0 || step.refuses_restart ||
+		    (world->wish.owned &&
+			    awaits_program(world) != world->wish.said_awaits_program)) &&
 		world->report_revision == 0) {
 		world->report = step;
+		world->reports_awaited = awaits_program(world);
 		world->report_revision = world->wish_revision;
 		send(world,
 			(struct blx__lifecycle_event){.kind = BLX__ON_REPORT_SENT,
@@ -522,6 +545,11 @@ bool world_apply(struct world *world, enum event event)
 		toggle_lease(world);
 	} else if (event == EVENT_MEMBER) {
 		restart_member(world);
+	} else if (event == EVENT_PROGRAM) {
+		if (world->kind == KIND_VM) {
+			return false;
+		}
+		world->program = (world->program + 1) % (PROGRAM_FAILED + 1);
 	} else if (!(event <= EVENT_MAINTENANCE ? apply_request : apply_to_unit)(world, event)) {
 		return false;
 	}
@@ -596,6 +624,7 @@ void world_settle(struct world *world)
 	unsigned ticks = 0;
 
 	world->has_quorum = true;
+	world->program = PROGRAM_PRESENT;
 	if (!world->has_bus) {
 		(void)world_apply(world, EVENT_BUS);
 	}

@@ -32,6 +32,7 @@ enum event {
 	EVENT_BUS,         /* goes, or comes back */
 	EVENT_LEASE,       /* likewise, with the quorum */
 	EVENT_MEMBER,      /* restarts */
+	EVENT_PROGRAM,     /* the host must fetch one, then fails to, and then has it */
 	EVENT_COUNT
 };
 
@@ -75,6 +76,7 @@ struct world {
 	bool has_quorum;
 	bool has_bus;
 	bool is_gate_open;
+	enum { PROGRAM_PRESENT, PROGRAM_FETCHING, PROGRAM_FAILED } program;
 
 	/* Its member. */
 	struct blx__lifecycle state;
@@ -85,6 +87,7 @@ struct world {
 	struct call start;
 	struct call stop;
 	struct blx__agent_step report;
+	bool reports_awaited;     /* the program, in that report */
 	uint64_t report_revision; /* that its guard expects; 0: none is in flight */
 	int64_t sick_failures;    /* of the record, when the check gave up */
 

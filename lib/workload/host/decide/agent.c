@@ -106,6 +106,7 @@ void blx__agent_wish_of(const struct blx__service *service, struct blx__host_id 
 		.reach = {service->loopback_only != 0, blx__service_unreachable(service)},
 		.has_after = service->after_count > 0,
 		.has_companions = has_companions(service),
+		.said_awaits_program = service->awaits_program != 0,
 		.awaits = blx__awaits_digest(said.reason, said.detail),
 		.readiness = service->readiness,
 		.said_unready = said.reason == BLX_REASON_CHECK_FAILED,

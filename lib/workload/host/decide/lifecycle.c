@@ -291,6 +291,23 @@ static void note_cause(struct blx__lifecycle *state, const struct blx__lifecycle
 	}
 }
 
+/* A program that the host cannot get fails a start once for each cause and each request. The end of
+ * the last run is reported first. */
+static bool is_program_error_due(const struct blx__poll *poll)
+{
+	const struct blx__agent_wish *wish = poll->view->wish;
+	const blx_error *error = poll->view->program_error;
+	bool is_requested = wish->restart > wish->restarted || wish->seen == BLX_SERVICE_UNKNOWN;
+
+	if (error == NULL || !blx__agent_wish_is_to_run(wish) || !blx__unit_is_down(poll->status) ||
+		poll->state->ran || wish->seen == BLX_SERVICE_RUNNING ||
+		(wish->job_state == BLX__JOB_CLAIMED && poll->state->job.claims == 0)) {
+		return false;
+	}
+	return is_requested ||
+	       (!wish->is_suspended && wish->cause_sum != blx__agent_cause_sum(error->message));
+}
+
 /* A unit with an invalid name, or one that belongs to another service, counts as down. Any other
  * refused unit counts as down only if it is, or another host would start a second instance. */
 static void take_status(struct blx__poll *poll)
@@ -309,6 +326,9 @@ static void take_status(struct blx__poll *poll)
 	poll->status = status != NULL && status->active != BLX_UNIT_LOST ? status : NULL;
 	if (refusal == NULL) {
 		poll->failed = poll->state->failed.code != 0 ? &poll->state->failed : NULL;
+		if (poll->failed == NULL && is_program_error_due(poll)) {
+			poll->failed = poll->view->program_error;
+		}
 	} else if (awaits_answer && blx__unit_is_inactive(status)) {
 		poll->failed = refusal;
 	}
@@ -329,11 +349,19 @@ static bool is_restart_done(const struct blx__poll *poll)
 	       (poll->status->restarts == 0 || !poll->wish->is_outdated);
 }
 
+/* The unit runs on, and is supervised as if nobody had asked for the restart. */
+static bool restart_awaits_program(const struct blx__poll *poll)
+{
+	return poll->view->lacks_program && blx__poll_is_restart_due(poll) &&
+	       !blx__unit_is_down(poll->view->status);
+}
+
 /* These hold whatever the table says. */
 static void check_effects(const struct blx__poll *poll, const struct blx__agent_step *effects)
 {
 	if (effects->verb == BLX_UNIT_START || effects->verb == BLX_UNIT_RESTART) {
 		POST(blx__agent_wish_is_to_run(poll->wish) && !blx__poll_is_calling(poll));
+		POST(!poll->view->lacks_program || effects->action == BLX__DO_BIND);
 		/* Never two instances. */
 		POST(poll->wish->shared || poll->view->lease == BLX__HOST_LEASE_VALID ||
 			(poll->wish->stays && poll->view->is_unbound));
@@ -355,16 +383,18 @@ static void on_poll(struct blx__lifecycle *state, const struct blx__lifecycle_ev
 	struct blx__poll poll = {
 		.state = state, .view = view, .wish = event->wish, .now_ns = event->now_ns};
 	const struct blx__transition *row;
+	bool awaits_program = restart_awaits_program(&poll);
 	struct blx__agent_wish wish;
 
 	PRE(view->wish == event->wish);
 
 	note_end(state, event);
 	note_cause(state, event);
-	if (view->rests || view->defers_restart) {
+	if (view->rests || view->defers_restart || awaits_program) {
 		wish = *event->wish;
 		wish.wanted = view->rests ? BLX_SERVICE_STOPPED : wish.wanted;
-		wish.restart = view->defers_restart ? wish.restarted : wish.restart;
+		wish.restart =
+			view->defers_restart || awaits_program ? wish.restarted : wish.restart;
 		poll.wish = &wish;
 	}
 	take_status(&poll);
@@ -388,6 +418,10 @@ static void on_poll(struct blx__lifecycle *state, const struct blx__lifecycle_ev
 		effects->restart_digest = view->restart_digest;
 		effects->restart_pid = poll.status->main_pid;
 	}
+	effects->refuses_restart = awaits_program && view->program_error != NULL &&
+				   poll.situation.permission == BLX__PERMISSION_FULL &&
+				   blx__agent_wish_is_to_run(poll.wish) &&
+				   !blx__poll_is_calling(&poll);
 	effects->waiver = blx__stay_waiver_of(&poll);
 	check_effects(&poll, effects);
 }

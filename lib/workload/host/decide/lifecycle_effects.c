@@ -82,7 +82,7 @@ static void report_end(const struct blx__poll *poll, struct blx__agent_step *ste
 	count_failure(poll, step);
 }
 
-/* A start that was refused for its data is no failure of the unit. */
+/* A start that lacks its data or its program is no failure of the unit. */
 static void report_error(const struct blx__poll *poll, struct blx__agent_step *step)
 {
 	bool lacks_data = poll->view->has_data && poll->failed->code == BLX__DATA_REFUSED;
@@ -98,7 +98,7 @@ static void report_error(const struct blx__poll *poll, struct blx__agent_step *s
 	}
 	report(step, BLX_SERVICE_FAILED, lacks_data ? BLX_REASON_NO_DATA : BLX_REASON_START_FAILED,
 		cause);
-	step->is_failure = !lacks_data;
+	step->is_failure = !lacks_data && poll->failed != poll->view->program_error;
 	step->was_restarted = true;
 }
 
@@ -201,6 +201,7 @@ void blx__poll_effects(
 	default:
 		break;
 	}
-	effects->was_restarted = effects->was_restarted && !poll->view->defers_restart;
+	effects->was_restarted =
+		effects->was_restarted && poll->wish->restart == poll->view->wish->restart;
 	blx__poll_add_notes(poll, effects);
 }

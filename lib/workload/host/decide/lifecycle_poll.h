@@ -10,7 +10,7 @@ struct blx__poll {
 	const struct blx__lifecycle *state;
 	const struct blx__agent_view *view;
 	/* The view's wish, but a workload that rests is to stop, and a restart that waits for the
-	 * leader is not requested. */
+	 * leader or for a program is not requested. */
 	const struct blx__agent_wish *wish;
 	const blx_unit_status *status; /* NULL: unknown. Never BLX_UNIT_LOST */
 	const blx_error *failed;       /* of a start, or the refusal, to report; NULL: none */

@@ -39,6 +39,15 @@ static bool is_certain(const struct blx__poll *poll)
 	       poll->now_ns - poll->state->failed_ns >= DOUBT_NS;
 }
 
+/* A record that awaits the program says that the service is ready, despite the restart. */
+static bool is_noted(const struct blx__poll *poll)
+{
+	int64_t digest = poll->view->restart_digest;
+
+	return !blx__poll_is_restart_due(poll) || digest == 0 ||
+	       (digest == poll->wish->restart_digest && !poll->wish->said_awaits_program);
+}
+
 static uint32_t bit_if(enum blx__condition condition, bool holds)
 {
 	return (uint32_t)holds << condition;
@@ -55,8 +64,8 @@ uint32_t blx__poll_conditions(const struct blx__poll *poll)
 	return bit_if(BLX__IF_MAY_START,
 		       is_allowed && !view->bars_start && now_ns >= state->retry_ns) |
 	       bit_if(BLX__IF_MAY_STOP, is_allowed && now_ns >= state->stop_again_ns) |
-	       bit_if(BLX__IF_NOTED, !blx__poll_is_restart_due(poll) || view->restart_digest == 0 ||
-					     view->restart_digest == poll->wish->restart_digest) |
+	       bit_if(BLX__IF_DELIVERED, !view->lacks_program) |
+	       bit_if(BLX__IF_NOTED, is_noted(poll)) |
 	       bit_if(BLX__IF_SETTLED, unchanged_ns >= SETTLE_NS) |
 	       bit_if(BLX__IF_CERTAIN, is_certain(poll)) | bit_if(BLX__IF_PROVEN, is_proven(poll)) |
 	       bit_if(BLX__IF_STABLE,

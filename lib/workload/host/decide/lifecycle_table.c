@@ -66,7 +66,7 @@ const struct blx__transition blx__transitions[] = {
 	/* == The service runs under a waiver */
 	/* No other host can have the service. */
 	{G(RUN) | G(RESTART) | G(DEFER), M(WAIVED), INACTIVE, ANY, ANY,
-		DO(START), IF(MAY_START) | IF(SETTLED)},
+		DO(START), IF(MAY_START) | IF(DELIVERED) | IF(SETTLED)},
 	/* Everything else needs the lease. */
 	{G(RUN) | G(RESTART) | G(DEFER), M(WAIVED), KNOWN & ~INACTIVE, ANY, ANY,
 		DO(WAIT), 0},
@@ -127,10 +127,10 @@ const struct blx__transition blx__transitions[] = {
 		DO(REPORT_END), IF(SETTLED)},
 	/* The start also fulfils a restart. */
 	{G(RUN) | G(RESTART), M(FULL), P(DOWN), ~F(START), ANY,
-		DO(START), IF(MAY_START) | IF(NOTED)},
+		DO(START), IF(MAY_START) | IF(DELIVERED) | IF(NOTED)},
 	/* systemd would leave the unit so for ever. */
 	{G(RUN) | G(RESTART), M(FULL), P(RESTART_LOST), F(NONE), ANY,
-		DO(RESTART), IF(MAY_START) | IF(NOTED)},
+		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(NOTED)},
 	/* The record may be about a former member of this name. */
 	{G(RUN) | G(RESTART), M(KEEP), P(DOWN) | P(STALE) | P(UNLOADABLE), ~F(START), ANY,
 		DO(WAIT), 0},
@@ -165,7 +165,7 @@ const struct blx__transition blx__transitions[] = {
 	/* An operator's restart does not wait for RestartSec=. */
 	{G(RESTART), ALLOWED,
 	 P(RUNNING) | P(NO_ADDRESS) | P(FAILING) | P(UNHEALTHY) | P(RESTART_WAIT), ~F(START), ANY,
-		DO(RESTART), IF(MAY_START) | IF(NOTED)},
+		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(NOTED)},
 	/* systemd would repeat that for ever, without any notice. */
 	{G(RUN) | G(MAINTAIN), ALLOWED,
 	 P(RUNNING) | P(FAILING) | P(UNHEALTHY) | P(RESTART_WAIT), F(CRASH), ANY,
@@ -178,7 +178,7 @@ const struct blx__transition blx__transitions[] = {
 		DO(REPORT_CHECK), 0},
 	/* The leader has not moved the service. */
 	{G(RUN), ALLOWED, P(UNHEALTHY), F(NONE), ANY,
-		DO(RESTART), IF(MAY_START)},
+		DO(RESTART), IF(MAY_START) | IF(DELIVERED)},
 	/* These phases are not defined in maintenance. */
 	{G(MAINTAIN), ALLOWED, P(FAILING) | P(UNHEALTHY), F(NONE), ANY,
 		DO(IMPOSSIBLE), 0},
@@ -233,10 +233,10 @@ const struct blx__transition blx__transitions[] = {
 		DO(WAIT), 0},
 	/* Only the process that writes the claim starts the run. */
 	{G(CLAIM), M(FULL), INACTIVE, ~F(START), ANY,
-		DO(CLAIM), IF(MAY_START) | IF(GUARDED)},
+		DO(CLAIM), IF(MAY_START) | IF(DELIVERED) | IF(GUARDED)},
 	/* The claim is stored. */
 	{G(LAUNCH), M(FULL), KNOWN & ~IN_FLIGHT, ANY, ANY,
-		DO(START), IF(MAY_START) | IF(WRITTEN)},
+		DO(START), IF(MAY_START) | IF(DELIVERED) | IF(WRITTEN)},
 	/* The call ends first. */
 	{G(LAUNCH), M(FULL), IN_FLIGHT, ANY, ANY,
 		DO(WAIT), 0},
