@@ -12,6 +12,7 @@
 #include "workload/host/run/agent_files.h"
 #include "workload/host/run/agent_user.h"
 #include "workload/host/run/agent_evidence.h"
+#include "workload/host/run/agent_programs.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -92,6 +93,7 @@ void blx__agent_finish(struct blx__agent *agent)
 		entry_destroy(entry);
 	}
 	blx__agent_tidy_finish(agent);
+	blx__agent_programs_finish(agent);
 	blx__agent_index_finish(&agent->index);
 	blx__mark_finish(&agent->mark);
 	blx__free(agent->answers);
@@ -232,6 +234,7 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	if (entry->revision != revision) {
 		blx__agent_evidence_take(entry, service);
 	}
+	blx__agent_delivery_take(entry, service);
 	if ((agent->shards.is_sharded || agent->has_losers) &&
 		(entry->wish.has_ended != before.has_ended || entry->wish.epoch != before.epoch ||
 			entry->wish.lease_epoch != before.lease_epoch ||
@@ -317,6 +320,9 @@ static int on_item(const struct blx__item *item, bool is_removed, void *data)
 	struct blx__agent *agent = data;
 	struct blx__agent_entry *entry;
 
+	if (is_service(item) && blx__agent_programs_take(agent, item, is_removed) != 0) {
+		return BLX_ENOMEM;
+	}
 	if (!is_service(item) ||
 		blx__agent_doubts(agent, blx__item_key(item) + DIR_LEN, item->key_len - DIR_LEN)) {
 		return 0;
@@ -477,6 +483,7 @@ static void act(struct blx__agent *agent, const struct blx__tree *tree)
 	PRE(!agent->holding);
 
 	blx__agent_ports_follow(agent, tree);
+	blx__agent_programs_poll(agent, tree);
 	blx__agent_foreach_awake (entry, agent) {
 		if (blx__agent_wish_is_to_run(&entry->wish) || entry->wish.receiving) {
 			entry->was_used = true;
@@ -538,6 +545,8 @@ static bool take_image(struct blx__agent *agent, const struct blx__image *image)
 	}
 	blx__agent_fence_follow(agent, blx__image_tree(image));
 	ok = blx__agent_take_epoch(agent, blx__image_tree(image)) &&
+	     blx__agent_programs_follow(agent, blx__image_tree(image), agent->mark.count == 0) ==
+		     0 &&
 	     take_changes(agent, blx__image_tree(image));
 	agent->revision = ok ? blx__image_meta(image)->revision : 0;
 	return ok;

@@ -35,6 +35,7 @@ struct command {
 	char manager[BLX__MANAGER_SIZE];
 	char unit[BLX_UNIT_NAME_SIZE];
 	char user[BLX__RUN_USER_SIZE];
+	char program[sizeof((struct blx__program *)0)->sha256];
 };
 
 struct blx__agent_check {
@@ -181,6 +182,7 @@ static bool begin_command(struct blx__agent_entry *entry, struct blx__agent_chec
 	memcpy(command->manager, entry->manager, sizeof command->manager);
 	memcpy(command->unit, entry->unit, sizeof command->unit);
 	memcpy(command->user, entry->user.wanted, sizeof command->user);
+	memcpy(command->program, entry->delivery.started, sizeof command->program);
 	command->agent = agent;
 	command->check = check;
 	command->began_ns = now_ns(agent);
@@ -189,6 +191,7 @@ static bool begin_command(struct blx__agent_entry *entry, struct blx__agent_chec
 		.epoch = (uint64_t)entry->wish.epoch,
 		.argv = command->argv,
 		.user = command->user[0] != '\0' ? command->user : NULL,
+		.program_sha256 = command->program[0] != '\0' ? command->program : NULL,
 		.stop_timeout_ms = (uint32_t)check->rules.timeout};
 	command->call = (struct blx__unit_call){.verb = BLX__UNIT_CHECK,
 		.manager = command->manager,

@@ -11,12 +11,14 @@
 #include "workload/host/run/agent_files.h"
 #include "workload/host/run/agent_user.h"
 #include "workload/host/run/agent_evidence.h"
+#include "workload/host/run/agent_programs.h"
 #include "workload/host/run/shutdown_delay.h"
 #include "workload/leader/decide/hand.h"
 #include "store/kv/path.h"
 #include "store/record/rule/invariants.h"
 #include "store/record/rule/writers.h"
 #include "store/record/service/run_user.h"
+#include "store/record/service/program.h"
 #include "store/record/table/added.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/replace.h"
@@ -102,6 +104,7 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 	if (!call->was_up || (error->code == 0 && unit->verb == BLX_UNIT_RESTART)) {
 		entry->started_with = blx__service_command_digest(call->service);
 		entry->inputs.started = call->sources_digest;
+		blx__agent_delivery_start(entry, call->service->program.sha256);
 		entry->inputs.is_known = true;
 		blx__agent_files_started(entry);
 	}
@@ -206,6 +209,8 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		.epoch = (uint64_t)service->epoch,
 		.argv = service->command_count > 0 ? call->argv : NULL,
 		.user = call->user[0] != '\0' ? call->user : NULL,
+		.program_sha256 =
+			blx__service_has_program(service) ? service->program.sha256 : NULL,
 		.stays = entry->wish.stays,
 		.stop_timeout_ms = (uint32_t)entry->wish.stop_ms,
 		.watchdog_ms = (uint32_t)service->check.watchdog,
@@ -214,7 +219,9 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		.address =
 			service->address[0] != '\0' && !service->shared ? service->address : NULL,
 		.exclusive = !service->shared,
-		.only_binds = step->action == BLX__DO_BIND && entry->driver == &blx__driver_data,
+		.only_binds = step->action == BLX__DO_BIND &&
+			      (entry->driver == &blx__driver_data ||
+				      (!service->shared && blx__service_has_program(service))),
 		.parts = blx__unit_parts_of(service),
 		.remains = blx__service_is_job(service)};
 	if (call->argv == NULL || !blx__agent_inputs_prepare(call, tree) ||
@@ -345,6 +352,7 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	blx__agent_data_report(entry, service);
 	blx__agent_fence_report(entry, service);
 	blx__agent_user_report(entry, tree, service);
+	blx__agent_delivery_report(entry, step, service);
 	blx__agent_outcome_report(entry, tree, step, service);
 	blx__service_assert_step(before, service);
 	POST(blx__host_foreign_field(before, service) == NULL);
@@ -494,6 +502,7 @@ static void view_of(
 		view->times.suspended_ns = agent->ops->suspended_ns(agent->data);
 	}
 	entry->driver->observe(entry, view);
+	blx__agent_delivery_observe(entry, view);
 }
 
 static void observe_readiness(
@@ -527,12 +536,13 @@ static bool is_report_due(const struct blx__agent_entry *entry, const struct blx
 	const struct blx__agent_step *step)
 {
 	return blx__agent_step_reports(step) || step->restart_digest != 0 ||
-	       step->waiver != entry->wish.waiver ||
+	       step->refuses_restart || step->waiver != entry->wish.waiver ||
 	       (entry->agent->lease_until_ns != 0 &&
 		       (is_command_unreported(entry, tree) ||
 			       blx__agent_assign_is_unreported(entry) ||
 			       blx__agent_data_is_unreported(entry) ||
 			       blx__agent_files_are_unreported(entry) ||
+			       blx__agent_delivery_is_unreported(entry) ||
 			       blx__agent_fence_is_unreported(entry) ||
 			       blx__agent_user_is_unreported(entry, tree) ||
 			       blx__agent_outcome_is_due(entry, tree) ||
@@ -566,6 +576,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 	step.is_readiness = step.is_readiness && has_host_reports(tree);
 	if (step.finds_restart_done) {
 		entry->started_with = entry->wish.command;
+		blx__agent_delivery_start(entry, entry->delivery.defined);
 		entry->inputs.started = blx__agent_inputs_digest(entry, tree);
 		entry->inputs.is_known = true;
 	}

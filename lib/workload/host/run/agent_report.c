@@ -11,6 +11,7 @@
 #include "store/record/table/replace.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/service/unit_report.h"
+#include "workload/host/run/agent_programs.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -372,6 +373,7 @@ static void report_fill(
 	struct blx__agent *agent, const struct blx__tree *tree, struct blx__unit_report *report)
 {
 	struct draft draft = {.report = report,
+		.bytes = blx__agent_programs_report(agent, tree, report),
 		.ranks = 1,
 		.has_unfenceable =
 			blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_UNFENCEABLE};
@@ -380,7 +382,7 @@ static void report_fill(
 	report->full = agent->lacks_foreign;
 	report->units_count = 0;
 	report->extra = NULL;
-	for (rank = 0; rank < RANKS; rank++) {
+	for (rank = 0; rank < RANKS && !agent->stands_down; rank++) {
 		if ((draft.ranks >> rank & 1) != 0) {
 			draft_add(&draft, agent, (enum rank)rank);
 		}
@@ -450,7 +452,7 @@ void blx__agent_report_units(struct blx__agent *agent, const struct blx__tree *t
 	BLX__CLEANUP_FREE struct blx__unit_report *report = NULL;
 	struct blx__key key;
 
-	if (agent->report.number != 0 || agent->stands_down || !blx__agent_may_write(agent) ||
+	if (agent->report.number != 0 || !blx__agent_may_write(agent) ||
 		!blx__unit_reports_are_allowed(tree) ||
 		blx__key_child("a report", BLX__UNITS_DIR, agent->node, &key, NULL) != 0 ||
 		!read_stored(&agent->report, blx__tree_get(tree, key.bytes, key.len))) {
@@ -463,8 +465,11 @@ void blx__agent_report_units(struct blx__agent *agent, const struct blx__tree *t
 	report_fill(agent, tree, report);
 	blx__agent_list_report(agent, tree, report);
 	blx__agent_leftovers_report(agent, tree, report);
-	if (!is_stored(agent, report) || !blx__agent_list_is_stored(agent, report) ||
-		!blx__agent_leftovers_are_stored(agent, report)) {
+	/* A cluster that is not the primary runs nothing, but says which programs it lacks. */
+	if (!blx__agent_programs_are_stored(agent, report) ||
+		(!agent->stands_down &&
+			(!is_stored(agent, report) || !blx__agent_list_is_stored(agent, report) ||
+				!blx__agent_leftovers_are_stored(agent, report)))) {
 		report_write(agent, report, &key);
 	}
 }

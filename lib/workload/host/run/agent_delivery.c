@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Notes which delivered program the unit of a service runs, and whether it awaits another. */
+#include "workload/host/run/agent_programs.h"
+
+#include "store/record/service/outcome.h"
+
+#include <string.h>
+
+void blx__agent_delivery_take(struct blx__agent_entry *entry, const struct blx__service *service)
+{
+	struct blx__agent_delivery *delivery = &entry->delivery;
+
+	memcpy(delivery->defined, service->program.sha256, sizeof delivery->defined);
+	delivery->is_known = delivery->is_known && entry->wish.here;
+	if (!delivery->is_known) {
+		/* A process that an earlier member has not reported is that of the definition. */
+		memcpy(delivery->started,
+			service->seen == BLX_SERVICE_RUNNING ||
+					(service->seen != BLX_SERVICE_UNKNOWN &&
+						service->started_program[0] != '\0')
+				? service->started_program
+				: service->program.sha256,
+			sizeof delivery->started);
+	}
+	delivery->is_unwritten = strcmp(delivery->started, service->started_program) != 0;
+}
+
+void blx__agent_delivery_start(struct blx__agent_entry *entry, const char *sha256)
+{
+	struct blx__agent_delivery *delivery = &entry->delivery;
+
+	delivery->is_unwritten = delivery->is_unwritten || strcmp(delivery->started, sha256) != 0;
+	delivery->is_known = true;
+	memcpy(delivery->started, sha256, sizeof delivery->started);
+}
+
+void blx__agent_delivery_observe(struct blx__agent_entry *entry, struct blx__agent_view *view)
+{
+	struct blx__agent_delivery *delivery = &entry->delivery;
+
+	view->lacks_program = delivery->defined[0] != '\0' &&
+			      blx__agent_program_state(entry->agent, delivery->defined,
+				      &view->program_error) != BLX__DELIVERY_PRESENT;
+	view->defers_restart = view->defers_restart && !view->lacks_program;
+	/* Nothing runs the former program any more, so the leader may look for another host. */
+	if (view->lacks_program && entry->wish.owned && !entry->start.busy &&
+		blx__unit_is_down(view->status)) {
+		blx__agent_delivery_start(entry, "");
+	}
+}
+
+/* The record then says that the service is ready despite a restart, so none may have begun. */
+static bool awaits_program(const struct blx__agent_entry *entry)
+{
+	const blx_error *error;
+	int state;
+
+	if (!entry->wish.owned || entry->delivery.defined[0] == '\0' ||
+		entry->state.restarted > entry->wish.restarted) {
+		return false;
+	}
+	state = blx__agent_program_state(entry->agent, entry->delivery.defined, &error);
+	return state != BLX__DELIVERY_PRESENT &&
+	       (entry->wish.said_awaits_program || (state >= 0 && !entry->start.busy));
+}
+
+/* The report of Running has the program of a new run, which so costs no write of its own. */
+bool blx__agent_delivery_is_unreported(const struct blx__agent_entry *entry)
+{
+	const struct blx__agent_delivery *delivery = &entry->delivery;
+	bool awaits = awaits_program(entry);
+	bool runs = entry->wish.seen == BLX_SERVICE_RUNNING &&
+		    entry->wish.restart <= entry->wish.restarted;
+
+	return entry->wish.owned &&
+	       (awaits != entry->wish.said_awaits_program ||
+		       (delivery->is_known && delivery->is_unwritten &&
+			       (runs || (delivery->started[0] == '\0' && awaits))));
+}
+
+void blx__agent_delivery_report(const struct blx__agent_entry *entry,
+	const struct blx__agent_step *step, struct blx__service *service)
+{
+	const struct blx__agent_delivery *delivery = &entry->delivery;
+	const blx_error *error;
+
+	if (!entry->wish.here) {
+		return;
+	}
+	service->awaits_program = awaits_program(entry);
+	if (step->seen == BLX_SERVICE_STOPPED && !entry->wish.owned) {
+		memset(service->started_program, 0, sizeof service->started_program);
+	} else if (delivery->is_known || step->seen == BLX_SERVICE_RUNNING) {
+		memcpy(service->started_program, delivery->started,
+			sizeof service->started_program);
+	}
+	if (step->refuses_restart) {
+		(void)blx__agent_program_state(entry->agent, delivery->defined, &error);
+		service->restarted = service->restart;
+		blx__service_fail_start(service, BLX_REASON_START_FAILED, error->message);
+	}
+}
