@@ -199,8 +199,7 @@ static const struct blx__units_ops units_ops = {.call = op_call,
 /* The program /crash fails at its start, and /hang never gets beyond it. */
 static int start(const struct host *host, struct unit *unit, const struct blx__unit_call *call)
 {
-	const char *program =
-		call->setup != NULL && call->setup->argv != NULL ? call->setup->argv[0] : "";
+	const char *program = programs_resolve(&host->programs, call->setup);
 
 	if (unit->fault == CLUSTER_FORBIDS_START) {
 		return BLX_EPERM;
@@ -449,6 +448,7 @@ static void units_step(struct host *host)
 	unsigned k;
 
 	data_dirs_step(host);
+	programs_step(&host->programs);
 	for (i = 0; i < host->count; i++) {
 		struct unit *unit = &host->list[i];
 
@@ -600,6 +600,7 @@ static void host_begin(struct host *host)
 	host->base.agent.vmm = &host->vmm;
 	host->data_dirs.ops = &data_dirs_ops;
 	host->base.agent.data_dirs = &host->data_dirs;
+	host->base.agent.programs = programs_open(&host->programs);
 	if (world.restores > 0) {
 		(void)snprintf(
 			host->base.agent.cluster, BLX__CLUSTER_ID_TEXT, "%u", world.restores);

@@ -5,6 +5,7 @@
 
 #include "cluster.h"
 
+#include "programs.h"
 #include "support/fake_data.h"
 #include "vm/host/vmm.h"
 #include "unit/workload/host/fleet.h"
@@ -68,6 +69,7 @@ struct host {
 	struct fleet_host base; /* first */
 	struct blx__vmm vmm;
 	struct blx__data_dirs data_dirs;
+	struct programs programs;
 	struct data_order data_orders[UNITS_MAX];
 	struct blx__image *old; /* owned; what its other replicas have; NULL: they are current */
 	bool is_system_old;     /* it has that of the system group instead */

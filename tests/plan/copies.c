@@ -162,7 +162,7 @@ bool copies_set(const char *name, json_t *fields)
 	}
 	json_object_foreach(fields, field, value)
 	{
-		if (strcmp(field, "program") == 0) {
+		if (strcmp(field, "program") == 0 && json_is_string(value)) {
 			(void)json_object_set_new(template, "command", json_pack("[O]", value));
 		} else if (blx__field_find(&blx__update_record, field) != NULL) {
 			(void)json_object_set(json_object_get(record, "update"), field, value);

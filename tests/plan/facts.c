@@ -5,6 +5,7 @@
 #include "copies.h"
 #include "inputs.h"
 #include "ports.h"
+#include "programs.h"
 #include "store/record/service/definition.h"
 #include "store/record/table/fields.h"
 #include "store/record/service/ready.h"
@@ -274,6 +275,16 @@ static bool node_lacks(char **args)
 	return !node_has(args);
 }
 
+static bool deployment_has(char **args)
+{
+	return record_contains("deployments", args);
+}
+
+static bool report_has(char **args)
+{
+	return record_contains("units", args);
+}
+
 static bool has_booted(char **args)
 {
 	return cluster_boots(args[0]) == strtoul(args[1], NULL, 10);
@@ -462,6 +473,9 @@ const struct fact facts[] = {
 	{"* listens at * on *", ports_listens},
 	{"* has the arguments * on *", ports_has_args}, /* with commas between them */
 	{"all records have the ports of their processes", ports_are_published},
+	{"host * stores ...", programs_are}, /* or "nothing" */
+	{"the report of * has ...", report_has},
+	{"the deployment * has ...", deployment_has},
 	{"* keeps ...", inputs_are_kept},
 	{"* has on * the files ...", inputs_files_are},
 	{"* has on * * starts * updates and * refusals", inputs_counts_are},

@@ -44,7 +44,8 @@ void job_define(char **args)
 		"{s:s, s:s, s:s}", "state", "Stopped", "wanted", "Stopped", "job_state", "Idle");
 
 	for (char **word = args + 1; word[0] != NULL && word[1] != NULL; word += 2) {
-		json_t *value = json_loads(word[1], JSON_DECODE_ANY, NULL);
+		json_t *value = word[1][0] == '@' ? programs_field(word[1])
+						  : json_loads(word[1], JSON_DECODE_ANY, NULL);
 
 		(void)json_object_set_new(
 			blx__field_find(&blx__job_record, word[0]) != NULL ? record : service,

@@ -11,7 +11,7 @@ foreach name : ['three-in-the-morning', 'apart-and-together',
 endforeach
 
 plan_cluster = static_library('blx-plan-cluster', files('cluster.c', 'copies.c', 'lag.c', 'oracle.c', 'regions.c',
-    'ports.c',
+    'ports.c', 'programs.c',
     'cluster_store.c', 'data_copies.c', 'data_dirs.c', 'files.c', '../support/fake_data.c'),
   include_directories: [inc_public, inc_lib, inc_tests], dependencies: member_deps, build_by_default: false)
 plan_fleet = [fixtures['feed'], fixtures['fleet']]
@@ -57,6 +57,7 @@ foreach name : [
     'migration-clock',
     'carrier-published', 'forbidden-source', 'forbidden-restart',
     'program-missing', 'program-missing-copies', 'program-returns',
+    'delivery', 'delivery-hosts', 'delivery-jobs', 'delivery-moves', 'delivery-restart', 'delivery-rollout',
     'lease-fault', 'lease-fault-copies', 'lease-fault-shared',
     'movable', 'moved-from', 'moved-from-waiting', 'stay', 'stay-adopted', 'stay-changed', 'maintenance',
     'region-stay', 'gate-then-fence',

@@ -13,6 +13,7 @@
 #include "inputs.h"
 #include "ports.h"
 #include "period.h"
+#include "programs.h"
 #include "store/record/service/unit_report.h"
 #include "unit/workload/host/fleet.h"
 
@@ -93,7 +94,8 @@ static void add_fields(json_t *record, char **words)
 		if (words[1] == NULL) {
 			script_fail("\"%s\" has no value", words[0]);
 		}
-		value = json_loads(words[1], JSON_DECODE_ANY, NULL);
+		value = words[1][0] == '@' ? programs_field(words[1])
+					   : json_loads(words[1], JSON_DECODE_ANY, NULL);
 		(void)json_object_set_new(
 			record, words[0], value != NULL ? value : json_string(words[1]));
 	}
@@ -786,6 +788,8 @@ static const struct script_command phrases[] = {
 	{"when host * gets its link", get_link},
 	{"when host * lacks the program *", remove_program},
 	{"when host * gets all programs", install_programs},
+	{"when downloads of * on * *", programs_set_download}, /* stall, fail or work */
+	{"when host * loses the delivered program *", programs_lose},
 	{"when host * cannot write its hold", break_hold},
 	{"when host * can write its hold", mend_hold},
 	{"when host * is removed from the cluster", remove_host},
