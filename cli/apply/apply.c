@@ -170,6 +170,30 @@ static void print_unlisted(const struct ctx *ctx, const json_t *plan)
 	}
 }
 
+/* A dry run of a new program knows no nodes yet. */
+static void print_programs(const struct ctx *ctx, const json_t *plan)
+{
+	bool is_dry = opt_flag(&ctx->args, OPT_DRY_RUN);
+
+	FOREACH_ITEM (program, json_object_get(plan, "programs")) {
+		if (json_is_true(json_object_get(program, "sent"))) {
+			out_printf("%s %s (%.1f MB)\n", is_dry ? "would send" : "sent",
+				status_text(program, "path"),
+				(double)status_integer(program, "bytes") / 1e6);
+		}
+		if (status_count(program, "nodes") > 0) {
+			out_fill(program, "the program of {services:list} is on {nodes:list}\n");
+		}
+		FOREACH_ITEM (lack, json_object_get(program, "lacking")) {
+			if (!is_dry || json_is_true(json_object_get(lack, "failed"))) {
+				out_fill(lack, "{node} lacks the program of ");
+				out_fill(program, "{services:list}: ");
+				out_fill(lack, "{cause}\n");
+			}
+		}
+	}
+}
+
 /* A wait reports the pending restarts itself. */
 static void print_notes(const struct ctx *ctx, const json_t *plan)
 {
@@ -201,6 +225,7 @@ static void print_plan(const struct ctx *ctx, const json_t *plan)
 	} else {
 		print_summary(plan);
 	}
+	print_programs(ctx, plan);
 	(void)fflush(stdout); /* the notes follow the difference, also in a pipe */
 	print_notes(ctx, plan);
 	if (!has_stopped) {
@@ -315,6 +340,11 @@ static int job_run(blx_client *client, void *data, blx_error *error)
 	return blx_apply_run(client, job->apply, &job->opts, error);
 }
 
+static void on_progress(const char *status, void *ctx)
+{
+	progress_line(ctx, "%s", status);
+}
+
 /* A signal cancels the run, so that the command can still say which changes are applied. */
 static void run_stoppable(struct ctx *ctx, blx_apply *apply, blx_error *error)
 {
@@ -322,7 +352,8 @@ static void run_stoppable(struct ctx *ctx, blx_apply *apply, blx_error *error)
 		.opts = {sizeof job.opts, .dry_run = opt_flag(&ctx->args, OPT_DRY_RUN),
 			.prune = opt_flag(&ctx->args, OPT_PRUNE),
 			.plan = opt_text(&ctx->args, OPT_PLAN),
-			.atomic = opt_flag(&ctx->args, OPT_ATOMIC)}};
+			.atomic = opt_flag(&ctx->args, OPT_ATOMIC),
+			.progress = ctx->json ? NULL : on_progress, .data = ctx}};
 
 	job.opts.flags = (opt_flag(&ctx->args, OPT_RESTART) ? BLX_APPLY_RESTART : 0) |
 			 (opt_flag(&ctx->args, OPT_STOP) ? BLX_APPLY_STOP : 0);

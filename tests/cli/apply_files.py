@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """apply_files.py BLIXARD: "files" and "on" in apply and dump, what apply leaves undone, and a team's rights."""
 import base64
+import hashlib
 import json
 import os
 import pathlib
@@ -282,6 +283,54 @@ class Undone(Applying):
         self.assertEqual(self.json("dump")["services"]["app"]["wanted"], "Running")
         done = self.result("services: {}", "--prune", "--stop", "--plan", plan["plan"])
         self.assertEqual((done["stopped"], done["changes"]), (plan["stopped"], plan["changes"]))
+
+
+class Programs(Applying):
+    SUM = "ab" * 32
+
+    def service(self, program, command="./serve", **fields):
+        return {"services": {"app": {"program": program, "command": [command], **fields}}}
+
+    def test_a_url_is_stored_and_dumped(self):
+        program = {"url": "https://example.invalid/app.tar.gz", "sha256": self.SUM}
+        site = self.service(program, check={"command": ["bin/check"]})
+        SCHEMA.validate(site)
+        self.assertEqual(self.result(site)["programs"],
+                         [program | {"services": ["app"], "sent": False, "nodes": [], "lacking": []}])
+        self.assertEqual(self.json("dump")["services"]["app"]["program"], program)
+        self.assertEqual(self.changes(self.blixard("dump").out), [])
+        self.blixard("svc", "set", "app", "--program", "sha256=" + "cd" * 32)
+        self.assertEqual(self.json("svc", "show", "app")["program"], {"sha256": "cd" * 32})
+
+    def test_a_path_becomes_a_checksum_and_is_sent_before_any_write(self):
+        (self.site / "app.tar").write_bytes(bytes(1024))
+        (self.site / "site.yaml").write_text("services: {app: {program: app.tar, command: [./serve]}}")
+        plan = self.json("apply", self.site / "site.yaml", "--dry-run")
+        RESULT.validate(plan)
+        self.assertEqual([(one["sha256"], one["bytes"], one["sent"]) for one in plan["programs"]],
+                         [(hashlib.sha256(bytes(1024)).hexdigest(), 1024, True)])
+        # This member runs no services, so it takes no program.
+        self.assertIn("the program of app", self.blixard("apply", self.site / "site.yaml", code=1).err)
+        self.assertEqual(self.json("svc", "ls"), {})
+
+    def test_mistakes_are_named(self):
+        (self.site / "serve").write_text("x")
+        path, known = str(self.site / "serve"), {"sha256": self.SUM}
+        for site, cause in [
+                (self.service({"url": "https://example.invalid/a"}), "needs the sha256"),
+                (self.service(known | {"url": "ftp://example.invalid/a"}), "http://"),
+                (self.service(known | {"url": "https://me:pw@example.invalid/a"}), "password"),
+                (self.service({"sha256": "AB" * 32}), "lower case"),
+                (self.service({"path": path + ".missing"}), "serve.missing"),
+                (self.service(known | {"path": path}), "and not " + self.SUM),
+                (self.service({"path": path, "url": "https://example.invalid/a"}), "may only have"),
+                (self.service(known, "serve"), "./bin/serve"),
+                (self.service(known, "../serve"), "./bin/serve"),
+                (self.service(known, manager="user"), "system's service manager"),
+                (self.service(None), "absolute path"),
+                ({"services": {"app": {"program": known}}}, "needs a command")]:
+            with self.subTest(cause):
+                self.assertIn(cause, self.apply(site, "--check", code=4 if "missing" in cause else 2).err)
 
 
 class Team(Applying):

@@ -78,7 +78,8 @@ const char *blx__name_meant(const char *word, const char *const *names)
 		{"config", "settings"}, {"healthcheck", "check"}, {"interval", "every"},
 		{"retries", "fall"}, {"start_period", "grace"}, {"environment", "env"},
 		{"depends_on", "after"}, {"schedule", "calendar"}, {"cron", "calendar"},
-		{"max_parallel", "parallel"}, {"deployments", "services"}};
+		{"max_parallel", "parallel"}, {"artifact", "program"}, {"checksum", "sha256"},
+		{"deployments", "services"}};
 	struct near near;
 	size_t index;
 

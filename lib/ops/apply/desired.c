@@ -7,6 +7,7 @@
 #include "ops/apply/jobs.h"
 #include "ops/apply/nodes.h"
 #include "ops/apply/on.h"
+#include "ops/apply/programs.h"
 #include "ops/apply/shape.h"
 #include "ops/apply/slips.h"
 #include "ops/base/json.h"
@@ -208,6 +209,10 @@ static json_t *record_read(struct reading *reading, const struct section *parent
 	json_t *entry;
 
 	value = blx__on_expand(&reading->syntax, section, (const struct node *[]){key, value});
+	if (value != NULL) {
+		value = blx__program_expand(reading->desired, &reading->syntax, reading->base,
+			section, (const struct node *[]){key, value});
+	}
 	if (value == NULL) {
 		return NULL;
 	}
@@ -439,6 +444,7 @@ void blx__desired_finish(struct desired *desired)
 		json_decref(desired->shapes[i]);
 	}
 	json_decref(desired->left_out);
+	json_decref(desired->packages);
 	blx__problems_finish(&desired->problems);
 	blx__problems_finish(&desired->faults);
 	*desired = (struct desired){0};

@@ -4,6 +4,7 @@
 
 #include "core/base/error.h"
 #include "ops/apply/files.h"
+#include "ops/apply/programs.h"
 
 #include <blixard/apply.h>
 #include <dirent.h>
@@ -64,14 +65,17 @@ static const char *identity_of(const char *path, char identity[IDENTITY_SIZE])
 	return identity;
 }
 
-static void sources_add(json_t *sources, const char *path, const struct node *files)
+/* Adds what the entries of a section name: contents, or else programs. */
+static void sources_add(
+	json_t *sources, const char *path, const struct node *files, bool has_contents)
 {
 	char *base = base_of(path);
 	char own[IDENTITY_SIZE];
 
 	(void)identity_of(path, own);
 	for (size_t i = 1; base != NULL && files->kind == NODE_MAP && i < files->count; i += 2) {
-		char *source = blx__file_source(base, files->items[i]);
+		char *source = (has_contents ? blx__file_source : blx__program_source)(
+			base, files->items[i]);
 		char identity[IDENTITY_SIZE];
 
 		if (identity_of(source, identity)[0] != '\0' && strcmp(identity, own) != 0) {
@@ -82,8 +86,8 @@ static void sources_add(json_t *sources, const char *path, const struct node *fi
 	free(base);
 }
 
-/* Adds the identity of each file that this one names as a content. The real reading reports its
- * errors. */
+/* Adds the identity of each file that this one names as a content or a program. The real reading
+ * reports its errors. */
 static void sources_find(json_t *sources, const char *path)
 {
 	struct problems ignored = {0};
@@ -93,15 +97,20 @@ static void sources_find(json_t *sources, const char *path)
 	size_t len = 0;
 	bool is_read = blx_reader_load(path, BLX_APPLY_FILE_MAX, &reader, NULL) == 0 &&
 		       blx_reader_all(reader, &text, &len, NULL) == 0 &&
-		       strstr(text, "files") != NULL && strstr(text, "path") != NULL &&
+		       (strstr(text, "program") != NULL ||
+			       (strstr(text, "files") != NULL && strstr(text, "path") != NULL)) &&
 		       blx__syntax_read(&syntax, text, len) == 0;
 
 	for (size_t i = 0; is_read && i < syntax.documents->count; i++) {
 		const struct node *root = syntax.documents->items[i];
 
 		for (size_t k = 0; root->kind == NODE_MAP && k < root->count; k += 2) {
-			if (strcmp(root->items[k]->text, "files") == 0) {
-				sources_add(sources, path, root->items[k + 1]);
+			const char *section = root->items[k]->text;
+			bool has_contents = strcmp(section, "files") == 0;
+
+			if (has_contents || strcmp(section, "services") == 0 ||
+				strcmp(section, "jobs") == 0) {
+				sources_add(sources, path, root->items[k + 1], has_contents);
 			}
 		}
 	}
@@ -181,6 +190,22 @@ static int directory_list(struct desired *desired, const char *path, unsigned de
 	return rv;
 }
 
+/* Returns whether the file is one of the sources, or lies in one below the first skip bytes. */
+static bool is_source(const json_t *sources, const char *path, size_t skip)
+{
+	char *part = json_object_size(sources) > 0 ? strdup(path) : NULL;
+	char identity[IDENTITY_SIZE];
+	char *end = part != NULL ? part + strlen(part) : NULL;
+	bool is = false;
+
+	for (; !is && end != NULL && end > part + skip; end = strrchr(part, '/')) {
+		*end = '\0';
+		is = json_object_get(sources, identity_of(part, identity)) != NULL;
+	}
+	free(part);
+	return is;
+}
+
 /* The configuration of a program may be YAML or JSON too, and lie beside the file that names it. */
 static void directory_read(struct desired *desired, const char *path)
 {
@@ -188,7 +213,6 @@ static void directory_read(struct desired *desired, const char *path)
 	json_t *sources = json_object();
 	int rv = directory_list(desired, path, 0, paths);
 	size_t count = json_array_size(paths);
-	char identity[IDENTITY_SIZE];
 
 	if (rv == 0 && count == 0) {
 		(void)blx__problems_add(&desired->problems, (struct place){path, 0}, BLX_ENOENT,
@@ -200,7 +224,7 @@ static void directory_read(struct desired *desired, const char *path)
 	for (size_t i = 0; i < count; i++) {
 		const char *one = json_string_value(json_array_get(paths, i));
 
-		if (json_object_get(sources, identity_of(one, identity)) == NULL) {
+		if (!is_source(sources, one, strlen(path))) {
 			file_read(desired, one);
 		}
 	}

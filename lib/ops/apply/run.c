@@ -315,6 +315,7 @@ static int run_attempt(struct run *run)
 		run->has_result = run->client == NULL ||
 				  (run->opts.dry_run && (rv == BLX_EPERM || rv == BLX_EREADONLY));
 	}
+	rv = rv != 0 ? rv : blx__run_send_programs(run);
 	if (rv != 0 || batches == 0 || run->opts.dry_run) {
 		return rv;
 	}
@@ -346,6 +347,7 @@ static int run_follow_up(struct run *run, int code)
 		run_warn_of_split_files(run);
 		run_warn_of_passed_data(run);
 	}
+	rv = rv != 0 || code != 0 ? rv : blx__run_await_programs(run);
 	if (rv == 0 && (run->opts.flags & BLX_APPLY_RESTART) != 0) {
 		blx_error first = *run->error;
 
@@ -425,9 +427,9 @@ json_t *blx__run_result(const struct run *run)
 	bool has_begun = run->applied + run->unknown > 0;
 
 	return json_pack(
-		"{s:s, s:b, s:o, s:I, s:I, s:I, s:[], s:o, s:o, s:o, s:o, s:O*, s:O*, s:O}", "plan",
-		run->plan.id, "applied", run->applied > 0 && run->applied == run->plan.count,
-		"revision",
+		"{s:s, s:b, s:o, s:I, s:I, s:I, s:[], s:o, s:o, s:o, s:o, s:O*, s:O*, s:O*, s:O}",
+		"plan", run->plan.id, "applied",
+		run->applied > 0 && run->applied == run->plan.count, "revision",
 		run->applied > 0 ? json_integer((json_int_t)run->revision) : json_null(),
 		"transactions",
 		(json_int_t)(has_begun ? run->transactions : run_count_batches(run)),
@@ -437,7 +439,8 @@ json_t *blx__run_result(const struct run *run)
 		names_of(run->restarted), "left_stopped", names_of(run->effects.left_stopped),
 		"restart_pending", names_of(run->effects.restart_pending), "unlisted",
 		json_array_size(run->unlisted) > 0 ? run->unlisted : NULL, "unasked",
-		json_array_size(run->unasked) > 0 ? run->unasked : NULL, "changes",
+		json_array_size(run->unasked) > 0 ? run->unasked : NULL, "programs",
+		json_array_size(run->programs) > 0 ? run->programs : NULL, "changes",
 		run->plan.changes);
 }
 
@@ -448,6 +451,7 @@ void blx__run_finish(struct run *run)
 	json_decref(run->restarted);
 	json_decref(run->unlisted);
 	json_decref(run->unasked);
+	json_decref(run->programs);
 	blx__plan_finish(&run->plan);
 	blx__stored_finish(&run->stored);
 }

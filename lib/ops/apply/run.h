@@ -27,6 +27,7 @@ struct run {
 			   */
 	json_t *unasked;
 	json_t *restarted; /* owned; taken from effects.restart_pending; NULL: not begun */
+	json_t *programs;  /* owned; as in docs/schema/apply.json; NULL: not begun */
 };
 
 /* Returns 0, or a code and run->error. */
@@ -43,6 +44,13 @@ int blx__run_confirm(blx_client *client, const struct desired *desired, blx_erro
 /* Makes the members' checks of each step, and changes nothing. Reports each refused step as a
  * problem. Returns 0, or a code and *error. */
 int blx__run_check(struct run *run, blx_error *error);
+
+/* Sends each program of the files that the cluster lacks, also if no definition changes. A dry run
+ * only lists them. Sets run->programs. Returns 0, or a code and run->error. */
+int blx__run_send_programs(struct run *run);
+/* Adds which nodes have each program. After a change it waits until they have fetched it, have
+ * failed or are slow. Returns 0, or BLX_ECANCELED and run->error. */
+int blx__run_await_programs(struct run *run);
 
 /* Stops what plan.stops has, and waits for that. Returns 0, or a code and run->error. */
 int blx__run_stop_pruned(struct run *run);

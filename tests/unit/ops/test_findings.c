@@ -688,6 +688,21 @@ Test(findings, a_list_that_is_broken_or_forbids_what_runs_is_critical)
 	assert_finds(LISTS("a", "'unchecked': ['s', 7]"), "");
 }
 
+#define PROGRAMS(a, b)                                                                             \
+	survey_with("", "",                                                                        \
+		"{'nodes': {'a': {}, 'b': {}}, 'reports': {"                                       \
+		"'a': {'programs': [{'id': '1', 'state': '" a "'}]},"                              \
+		"'b': {'programs': [{'id': '1', 'state': '" b "'}]},"                              \
+		"'removed': {'programs': [{'id': '1', 'state': 'Present'}]}}}")
+
+Test(findings, a_program_that_no_node_has_is_critical)
+{
+	assert_finds(PROGRAMS("Present", "Unneeded"), "");
+	assert_finds(PROGRAMS("Present", "Slow"), "program");
+	assert_finds(PROGRAMS("Present", "Failed"), "program");
+	assert_finds(PROGRAMS("Failed", "Failed"), "program!");
+}
+
 #define COPIES(a, b)                                                                               \
 	survey_with("", "",                                                                        \
 		"{'services': {'app.1': {'is_copy': true, " a "}, 'app.2': {'is_copy': true, " b   \
