@@ -275,6 +275,13 @@ static const struct {
 		"of the member writes that file again, if /etc/blixard.units allows the unit."},
 	[FORBIDDEN] = {"drop-in", "Add to /etc/blixard.units on that node what \"blixard svc "
 				  "can-run NAME --node NODE\" names, or remove the unit there."},
+	[PROGRAM_SLOW] = {"program",
+		"Wait for the download. If it takes too long, check the network "
+		"and the disk of that host."},
+	[PROGRAM_LACKS] = {"program", "Remove that cause. The host tries again by itself."},
+	[PROGRAM_LOST] = {"program",
+		"Run \"blixard apply\" with the site file, which sends the program again; or "
+		"correct its URL and checksum. Backups and followers do not have programs."},
 	[LIST_BROKEN] = {"allow-list",
 		"Correct that file on that host; \"blixard node check-list\" there shows all its "
 		"mistakes, and \"blixard node allow\" makes a missing one. No change of the file "

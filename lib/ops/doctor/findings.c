@@ -15,6 +15,7 @@
 #include "ops/doctor/findings_locked.h"
 #include "ops/doctor/findings_modules.h"
 #include "ops/doctor/findings_pending.h"
+#include "ops/doctor/findings_programs.h"
 #include "ops/doctor/findings_record.h"
 #include "ops/doctor/findings_serving.h"
 #include "ops/doctor/findings_site.h"
@@ -695,6 +696,7 @@ json_t *blx__findings_of(const json_t *survey)
 		check_each(&exam, "metrics", check_member);
 		blx__findings_check_hosts(&exam);
 		blx__findings_check_lists(&exam);
+		blx__findings_check_programs(&exam);
 		check_each(&exam, "nodes", check_node);
 		check_services(&exam);
 	}
