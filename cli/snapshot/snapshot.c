@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* snapshot save, verify, inspect. */
 #include "cli.h"
+#include "svc/program.h"
 
 /* Tells the user if the file may lack writes that the primary had acknowledged. */
 static void warn_if_not_current(const struct ctx *ctx, const char *path)
@@ -36,6 +37,7 @@ VERB(snapshot_save, VERB_CONNECTED | VERB_LONG)
 	}
 	progress_end();
 	warn_if_not_current(ctx, path);
+	program_hint_of_backup(ctx);
 	return out_result(
 		ctx, json_pack("{s:o}", "saved", out_json_text(path)), "saved %s\n", path);
 }

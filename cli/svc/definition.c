@@ -2,6 +2,7 @@
 #include "definition.h"
 
 #include "cli.h"
+#include "svc/program.h"
 
 static json_t *defaults_of(const struct ctx *ctx, int kind)
 {
@@ -71,7 +72,8 @@ static void set_field(
 	const char *label = ctx_format(ctx, "--%s", option->text);
 	const char *type = status_text(row, "type");
 
-	if (!opt_flag(&ctx->args, option)) {
+	if (!opt_flag(&ctx->args, option) ||
+		(strcmp(field, "program") == 0 && program_is_path(text_of(ctx, option)))) {
 		return;
 	}
 	if (is_among(type, "list ports object")) {
@@ -141,13 +143,17 @@ blx_record *definition_create(const struct ctx *ctx, int kind)
 	return KEEP(ctx, record);
 }
 
-blx_record *definition_of_service(const struct ctx *ctx)
+blx_record *definition_of_service(struct ctx *ctx)
 {
+	const char *program = opt_text(&ctx->args, OPT_PROGRAM);
 	blx_record *service = definition_create(ctx, BLX_RECORD_SERVICE);
 
 	definition_options(ctx, service);
 	must(ctx, blx_record_set_items(service, "command", ctx->args.words + 1,
 			  ctx->args.words_count - 1, ctx->error));
+	if (program != NULL && program_is_path(program)) {
+		program_send(ctx, program, service);
+	}
 	return service;
 }
 

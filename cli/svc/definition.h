@@ -24,8 +24,8 @@ void definition_options(const struct ctx *ctx, blx_record *record);
 /* Creates the record of a service or a VM with the defaults of a definition. */
 blx_record *definition_create(const struct ctx *ctx, int kind);
 
-/* Creates the record of a service from the options and the command. */
-blx_record *definition_of_service(const struct ctx *ctx);
+/* Creates the record of a service from the options and the command. Uploads a --program. */
+blx_record *definition_of_service(struct ctx *ctx);
 /* The same for a verb "set". First turns each FIELD=VALUE before the program into its option. */
 blx_record *definition_of_changes(struct ctx *ctx);
 
