@@ -59,7 +59,8 @@ static bool lacks_carrier(
 
 static bool lacks_program(const struct sim_unit *unit)
 {
-	return unit->lacks != 0 || unit->is_missing || unit->is_forbidden;
+	return unit->lacks != 0 || unit->is_missing || unit->is_forbidden ||
+	       (!unit->has_process && sim_programs_lack(unit));
 }
 
 bool sim_host_suits(

@@ -78,6 +78,13 @@ static void add_template(
 	(void)json_object_set_new(fields, "command",
 		sim_unit_is_transient(unit) ? json_pack("[o]", json_sprintf("/bin/u%u", unit))
 					    : json_array());
+	if (plan->has_programs) {
+		struct blx__program program = sim_program_of(unit, 0);
+
+		(void)json_object_set_new(fields, "program",
+			sim_unit_is_transient(unit) ? json_pack("{s:s}", "sha256", program.sha256)
+						    : json_null());
+	}
 	if (plan->checks) {
 		(void)json_object_set_new(fields, "check",
 			json_pack("{s:[s], s:i, s:i, s:i, s:i}", "command", "/bin/probe", "every",

@@ -59,6 +59,7 @@ static void adjust_workloads(struct sim_plan *plan, const struct wanted *wanted)
 	/* These divisors and that of the failover time are coprime, so each combination occurs. */
 	plan->has_vip = wanted->address || (wanted->site && plan->seed % 3 == 2);
 	plan->has_fence_agents = wanted->fence_agents || (wanted->site && plan->seed % 5 == 4);
+	plan->has_programs = wanted->programs;
 	if (wanted->copies) {
 		/* Nothing stops a copy on a host without a member, or a unit that is no copy. */
 		plan->copies = true;

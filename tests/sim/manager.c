@@ -4,6 +4,7 @@
 #include "listeners.h"
 
 #include "fence_agents.h"
+#include "programs.h"
 #include "store/record/cluster/fence_agent.h"
 #include "address.h"
 #include "core/base/assert.h"
@@ -253,6 +254,7 @@ static void on_call(struct blx__units *units, struct blx__unit_call *call)
 		sim_fence_agent_run(message);
 		return;
 	}
+	sim_programs_judge_call(&manager->list[number], call);
 	message->stop_ns = call->setup != NULL ? call->setup->stop_timeout_ms * SIM_MS : SIM_S;
 	message->exclusive = call->setup == NULL || call->setup->exclusive;
 	message->epoch = call->setup != NULL ? call->setup->epoch : 0;

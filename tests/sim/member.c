@@ -47,6 +47,7 @@ void sim_member_init(struct sim_member *member, struct sim_cluster *cluster, uns
 	sim_env_init(&member->env, &cluster->net, number, member->name);
 	sim_manager_init(&member->manager, &member->env, &cluster->copies, number);
 	sim_data_helper_init(&member->data_helper, member);
+	sim_programs_init(&member->programs, member);
 	member->env.after = on_after;
 	member->env.data = member;
 	for (i = 0; i < BLX__QUEUE_COUNT; i++) {
@@ -66,6 +67,7 @@ void sim_member_finish(struct sim_member *member)
 		sim_inode_unref(member->image);
 	}
 	sim_data_helper_finish(&member->data_helper);
+	sim_programs_finish(&member->programs);
 	sim_manager_finish(&member->manager);
 	sim_env_finish(&member->env);
 }
@@ -244,6 +246,7 @@ static int open_and_begin(struct sim_member *member, blx_error *error)
 		service->migration->steward.agent.assign =
 			(struct blx__agent_assign){.count = SIM_ASSIGNED_PORTS};
 		service->migration->steward.agent.data_dirs = &member->data_helper.dirs;
+		service->migration->steward.agent.programs = &member->programs.store;
 	}
 	if (plan->vms > 0) {
 		service->migration->steward.agent.vmm =
@@ -289,6 +292,7 @@ static void end_process(struct sim_member *member, enum sim_end how)
 		sim_helper_on_end(&member->cluster->vms->helpers[member->number]);
 	}
 	sim_data_helper_on_end(&member->data_helper);
+	sim_programs_on_end(&member->programs);
 	sim_manager_on_end(&member->manager, how == SIM_END_POWER);
 	sim_env_end(&member->env, how);
 }

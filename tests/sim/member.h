@@ -9,6 +9,7 @@
 #include "sim/world/env.h"
 #include "data_helper.h"
 #include "manager.h"
+#include "programs.h"
 #include "cluster/member/node.h"
 #include "plan.h"
 
@@ -26,6 +27,7 @@ struct sim_member {
 	struct sim_env env; /* first: its memory and disk are this member's */
 	struct sim_manager manager;
 	struct sim_data_helper data_helper;
+	struct sim_programs programs;
 	struct sim_cluster *cluster; /* borrowed */
 	unsigned number;
 	char name[8];

@@ -83,7 +83,7 @@ blixard_sim = executable('blixard-sim', sim_keeper,
     'availability_colocation.c', 'availability_waits.c', 'outcomes.c',
     'conditions_groups.c', 'conditions_links.c',
     'conditions.c', 'drills.c', 'host_list.c', 'listeners.c', 'mutate_availability.c', 'outages.c',
-    'fence_agents.c', 'parts.c',
+    'fence_agents.c', 'parts.c', 'programs.c',
     'region_services.c', 'trespassers.c',
     'data_helper.c', 'data_operator.c', 'data_transfer.c', 'dataset_faults.c', 'dataset_judge.c', 'datasets.c',
     'mutate_data.c', 'replication.c', '../support/fake_data.c',
@@ -172,6 +172,9 @@ foreach name, kind : {
     'stay-sharded': [['--groups', '--services', '--stay'], 1, [1, 1, 16, 2]],
     # Fence agents that fail, hang or answer late: never twice.
     'fence-agents': [['--services', '--stay', '--fence-agents'], 1, [2, 1, 200, 2]],
+    # Nothing starts or stops for a program that its host lacks.
+    'programs': [['--services', '--copies', '--programs'], 1, [2, 1, 100, 2]],
+    'programs-sharded': [['--groups', '--services', '--programs'], 1, [1, 1, 8, 2]],
     # No service of a colocation gets a node while another one runs elsewhere.
     'colocation': [['--services', '--colocation'], 1, [5, 1, 200, 5]],
     'colocation-sharded': [['--groups', '--services', '--colocation'], 1, [1, 1, 16, 2]],

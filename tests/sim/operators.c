@@ -171,6 +171,10 @@ static bool define(struct sim_operator *op, const struct sim_member *member, str
 	}
 	memset(service, 0, sizeof *service);
 	sim_service_set_unit(service, name);
+	if (plan->has_programs && service->command_count > 0) {
+		service->program =
+			sim_program_of(unit, (unsigned)blx__rng_below(rng, SIM_PROGRAMS_OF_UNIT));
+	}
 	if (plan->site && sim_chance(rng, 500)) { /* it may be taken */
 		(void)snprintf(service->address, sizeof service->address, "10.0.0.%u/24",
 			50 + (unsigned)blx__rng_below(rng, 2));
@@ -200,6 +204,14 @@ static bool change_service(struct sim_operator *op, const char *name,
 	struct blx__rng *rng = &op->user.guest.rng;
 	int64_t stop_ms;
 
+	if (service->program.sha256[0] != '\0' && sim_chance(rng, 500)) {
+		struct blx__program program = sim_program_of((unsigned)sim_unit_number(name),
+			(unsigned)blx__rng_below(rng, SIM_PROGRAMS_OF_UNIT));
+
+		call->then = SIM_SERVICE_RESTART;
+		return sim_call_with_json(call, SIM_SERVICE_SET, name,
+			"{\"program\": {\"sha256\": \"%s\"}}", program.sha256);
+	}
 	switch (blx__rng_below(rng, 5)) {
 	case 0:
 		return sim_call_on(call, SIM_SERVICE_STOP, name);

@@ -43,6 +43,7 @@ static const char usage[] =
 	"  --stay           with --services or --vms: these may stay, or be in maintenance\n"
 	"  --fence-agents   with --services or --site: nodes have agents that fail or are late,\n"
 	"                   as in a fifth of the runs with --site\n"
+	"  --programs       with --services or --site: hosts fetch programs, slowly or in vain\n"
 	"  --checks         with --services: services hang, and have checks and a start order\n"
 	"  --site           --services with all of the last four, floating addresses, secrets,\n"
 	"                   services that return to their nodes, services with data or parts,\n"
@@ -133,6 +134,7 @@ enum option_id {
 	OPT_UPKEEP,
 	OPT_STAY,
 	OPT_FENCE_AGENTS,
+	OPT_PROGRAMS,
 	OPT_COLOCATION,
 	OPT_UPGRADE,
 	OPT_SERVICES,
@@ -176,6 +178,7 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"restores", no_argument, NULL, OPT_RESTORES}, {"upkeep", no_argument, NULL, OPT_UPKEEP},
 	{"colocation", no_argument, NULL, OPT_COLOCATION}, {"stay", no_argument, NULL, OPT_STAY},
 	{"fence-agents", no_argument, NULL, OPT_FENCE_AGENTS},
+	{"programs", no_argument, NULL, OPT_PROGRAMS},
 	{"autopilot", no_argument, NULL, OPT_AUTOPILOT},
 	{"upgrade", no_argument, NULL, OPT_UPGRADE}, {"services", no_argument, NULL, OPT_SERVICES},
 	{"copies", no_argument, NULL, OPT_COPIES}, {"vms", no_argument, NULL, OPT_VMS},
@@ -302,6 +305,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->stay;
 	case OPT_FENCE_AGENTS:
 		return &wanted->fence_agents;
+	case OPT_PROGRAMS:
+		return &wanted->programs;
 	case OPT_UPKEEP:
 		return &wanted->upkeep;
 	case OPT_AUTOPILOT:
@@ -409,6 +414,9 @@ static const char *conflict_of(const struct wanted *wanted)
 	}
 	if (wanted->address && (wanted->upgrade || !(wanted->site || wanted->copies))) {
 		return "--address needs --site or --copies, without --upgrade";
+	}
+	if (wanted->programs && (wanted->upgrade || !(wanted->site || wanted->services))) {
+		return "--programs needs --services or --site, without --upgrade";
 	}
 	if ((wanted->checks || wanted->site) && (wanted->upgrade || wanted->vms)) {
 		return "--checks and --site go with neither --upgrade nor --vms";

@@ -30,6 +30,7 @@ struct wanted {
 	bool upkeep;
 	bool stay;
 	bool fence_agents;
+	bool programs;
 	bool colocation;
 	bool upgrade;
 	bool calendar;

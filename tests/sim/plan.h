@@ -134,6 +134,7 @@ struct sim_plan {
 	bool colocation;       /* colocator.h */
 	bool stay;             /* stayer.h */
 	bool has_fence_agents; /* fence_agents.h */
+	bool has_programs;     /* programs.h */
 	bool leases;           /* members answer consistent reads by the leader's lease */
 	bool lean;             /* members keep almost no applied commands in memory */
 
