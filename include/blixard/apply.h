@@ -29,7 +29,7 @@ BLX_API void blx_apply_free(blx_apply *apply); /* Frees the desired state. NULL 
 /* Adds a file of len bytes. name is for messages, and may be NULL. A name that two files define is
  * an error. After an error, further files can be added to find their errors too, but error
  * describes the first of all, and blx_apply_run() refuses to run. BLX_EINVAL, BLX_ETOOBIG.
- * BLX_ECONFLICT: a service and a VM have the same name. An entry of "files" cannot have a "path"
+ * BLX_ECONFLICT: a service and a VM have the same name. A file or a program cannot have a "path"
  * here, so that a text from others reads none of the caller's files. */
 BLX_API int blx_apply_add_text(
 	blx_apply *apply, const char *name, const void *text, size_t len, blx_error *error);

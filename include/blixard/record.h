@@ -59,13 +59,13 @@ enum blx_record_kind {
 	 *	command          list: a command line, run as a transient unit; empty: the unit
 	 *	                 is installed on the host. Up to 1024 words, of 12 KiB together;
 	 *	                 below cluster version 5, up to 16 words of 255 bytes each
+	 *	program          JSON: "sha256" and "url" of the files that command runs in
 	 *	manager          "system" (default), "user" or "user:UID"; "driver:NAME" for a
 	 *	                 workload of a program (workload.h), whose command is its arguments
 	 *	user             that runs the command; a host makes a missing one. Empty: each
 	 *	                 host's list decides (docs/operate/privileges.md)
 	 *	shared           boolean: may run on several nodes at the same time
-	 *	cpu, memory      integers
-	 *	priority         integer
+	 *	cpu, memory, priority  integers
 	 *	group            for spreading
 	 *	constraints      JSON; see below
 	 *	stop_timeout     ms to stop before systemd kills it; 0: 5000
@@ -130,9 +130,9 @@ enum blx_record_kind {
 	 *	                 list: the names of the ports at which it does not listen at that
 	 *	                 address. Discovery omits them
 	 *	restarted        value of restart that was last carried out
-	 *	restart_digest, restart_pid
-	 *	                 integers: the host's note of the last restart that it has begun,
-	 *	                 and the id of the main process before it
+	 *	restart_digest, restart_pid  the host's notes of the last restart that it began
+	 *	started_program  checksum of the delivered program that the unit was started with
+	 *	awaits_program   boolean: its host lacks the program of the definition
 	 *	started_with     integer: digest of the command that the unit was started with;
 	 *	                 0: unknown. It also covers user, env, secrets, files and enforce
 	 *	inputs_digest    integer: likewise, for the contents of its secrets and files
