@@ -288,6 +288,13 @@ class Definitions(unittest.TestCase):
         self.assertRaises(TypeError, client.services.update, "shop", after="db")
         client.services.remove("shop")
 
+    def test_a_definition_has_a_user(self):
+        client.services.define("till", ["/bin/true"], user="shop")
+        self.assertEqual(client.services.get("till").fields["user"], "shop")
+        self.assertEqual(set(client.services.update("till", user="")), {"user"})
+        self.assertRaises(blixard.Invalid, client.services.update, "till", user="a b")
+        client.services.remove("till")
+
     def start_with_port(self, name):
         client.services.define_workload(name, "picky", ports={"http": 80})
         self.addCleanup(client.services.remove, name)

@@ -91,7 +91,7 @@ class Services(Group[Mode]):
                ports: Mapping[str, int | str] | None = None, check: Check | None = None,
                after: Sequence[str] | None = None, address: str | None = None,
                colocation: str | None = None, data: Mapping[str, object] | None = None,
-               parts: Sequence[str] | None = None,
+               parts: Sequence[str] | None = None, user: str | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Defines a service, or replaces its whole definition, and returns the changed fields.
         Without a command, the unit is installed on the hosts. A new service is stopped.
@@ -102,7 +102,8 @@ class Services(Group[Mode]):
             stop_timeout=stop_timeout, failures_max=failures_max,
             ports=ports, check=check, after=after, address=address, colocation=colocation,
             data=None if data is None else dict(data), parts=records.optional_words(parts),
-            without_quorum=without_quorum, **records.inputs(env, secrets, files, enforce))
+            without_quorum=without_quorum, user=user,
+            **records.inputs(env, secrets, files, enforce))
         return records.replace(lib.blx_service_replace, ffi.BLX_RECORD_SERVICE, name, fields,
                                timeout)
 
@@ -143,7 +144,7 @@ class Services(Group[Mode]):
                ports: Mapping[str, int | str] | None = None, check: Check | None = None,
                after: Sequence[str] | None = None, address: str | None = None,
                colocation: str | None = None, data: Mapping[str, object] | None = None,
-               parts: Sequence[str] | None = None,
+               parts: Sequence[str] | None = None, user: str | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Changes the given fields in one write, and keeps all others. Returns the changes.
         env, secrets and files keep the entries that they do not name; None removes an entry."""
@@ -155,7 +156,8 @@ class Services(Group[Mode]):
             stop_timeout=stop_timeout, failures_max=failures_max,
             ports=ports, check=check, after=after, address=address, colocation=colocation,
             data=None if data is None else dict(data), parts=records.optional_words(parts),
-            without_quorum=without_quorum, **records.inputs(env, secrets, files, enforce)))), ms(timeout)
+            without_quorum=without_quorum, user=user,
+            **records.inputs(env, secrets, files, enforce)))), ms(timeout)
         return Request(
             lambda client: records.changes_of(owned_text(lib.blx_service_set, client, *arguments)),
             refused=WRITE)
