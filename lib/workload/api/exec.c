@@ -34,11 +34,13 @@ static int find_service(blx_client *client, const char *name, uint64_t until_ns,
 {
 	BLX__CLEANUP_FREE struct blx__service *service = blx__calloc(1, sizeof *service);
 	blx_read_opts opts = {sizeof opts, .timeout_ms = blx__left_ms(until_ns)};
-	int rv = service != NULL
-			 ? blx__record_load(client, BLX_RECORD_SERVICE, name, &opts, service,
-				   &ret_target->revision, error)
-			 : blx__error_set(error, BLX_ENOMEM, WHAT " %s: out of memory", name);
+	int rv;
 
+	if (service == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, WHAT " %s: out of memory", name);
+	}
+	rv = blx__record_load(
+		client, BLX_RECORD_SERVICE, name, &opts, service, &ret_target->revision, error);
 	if (rv != 0) {
 		return rv;
 	}
