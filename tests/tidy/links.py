@@ -103,7 +103,7 @@ CIRCLES = {
               "systemd/units/unit_notice systemd/units/unit_outcome systemd/units/unit_release "
               "systemd/units/unit_remake systemd/units/unit_setup systemd/units/unit_stay systemd/units/unit_steps "
               "systemd/units/unit_lacks systemd/units/unit_needs systemd/units/unit_ping "
-              "systemd/units/unit_owners systemd/units/unit_update "
+              "systemd/units/unit_owners systemd/units/unit_update systemd/units/unit_account "
               "systemd/units/parts/gate systemd/units/parts/steps systemd/units/parts/watch "
               "systemd/units/unit_audit systemd/units/unit_note systemd/units/unit_remains "
               "systemd/units/unit_watch_gate systemd/units/unit_watch_report "
