@@ -287,6 +287,16 @@ static const struct blx__reconcile_ops ops = {
 
 /* ---- a change of the leader ------------------------------------------------------ */
 
+static void encode_silence(struct blx__overseer *overseer, const char *name, struct blx__buf *bytes)
+{
+	struct blx__silence silence;
+
+	if (snprintf(silence.name, sizeof silence.name, "%s", name) < (int)sizeof silence.name) {
+		blx__reconcile_silence(&overseer->reconcile, overseer->led_ns, &silence);
+		blx__handover_encode_silence(bytes, &silence);
+	}
+}
+
 static void send_silences(struct blx__overseer *overseer)
 {
 	struct blx__group *group = overseer->group;
@@ -296,13 +306,11 @@ static void send_silences(struct blx__overseer *overseer)
 	blx__buf_init(&bytes);
 	blx__handover_encode_head(&bytes, overseer->leadership);
 	for (unsigned i = 0; i < members->count; i++) {
-		struct blx__silence silence;
-
-		if (snprintf(silence.name, sizeof silence.name, "%s", members->list[i].name) <
-			(int)sizeof silence.name) {
-			blx__reconcile_silence(&overseer->reconcile, overseer->led_ns, &silence);
-			blx__handover_encode_silence(&bytes, &silence);
-		}
+		encode_silence(overseer, members->list[i].name, &bytes);
+	}
+	/* The wait after a recovery is the silence of the empty name, which never renews. */
+	if (members->count < BLX__MEMBERS_MAX) {
+		encode_silence(overseer, "", &bytes);
 	}
 	for (unsigned i = 0; blx__buf_ok(&bytes) && i < members->count; i++) {
 		if (members->list[i].role == BLX__VOTER) {
