@@ -158,6 +158,8 @@ static void note_save(struct blx__images *images, struct image_work *work)
 			work->piece.offset + work->piece.len >= images->saves[i].size;
 	} else if (work->code == 0) {
 		images->saves[i].ready = true;
+		/* If the client has given up, nobody learns the token. */
+		images->saves[i].is_read = work->request == NULL;
 		images->saves[i].size = work->info.size;
 		images->saves[i].memory = work->memory;
 		work->memory = NULL;
