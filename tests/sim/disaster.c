@@ -114,6 +114,10 @@ static void on_answer(struct sim_guest *guest, const struct blx__response *respo
 		return; /* of a write */
 	}
 	if (response == NULL || response->code != 0) {
+		sim_tell(world_of(disaster), disaster->source->name,
+			"has not saved the backup: %.*s",
+			response != NULL ? (int)response->message_len : 0,
+			response != NULL ? response->message : "");
 		disaster->file.token = 0;
 	} else if (!sim_backup_file_take(&disaster->file, response)) {
 		sim_fail(world_of(disaster), "wrong backup: an answer is malformed");
