@@ -310,7 +310,7 @@ struct blx__scene_gates {
 
 /* What the hosts of a recovered cluster have reported, as of this look (scene/recovery.h). */
 struct blx__scene_recovery {
-	uint64_t revision; /* of the last recovery; 0: there was none, or hosts cannot report */
+	uint64_t revision; /* of the last recovery; 0: none, or hosts cannot report */
 	const struct blx__scene_node
 		*awaited; /* holds up all services after a restore; NULL: none */
 	/* The rest is found when it is first needed. */
