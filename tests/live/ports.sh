@@ -27,12 +27,15 @@ has_endpoints() { # NAME "ADDRESS:PORT..."
 }
 rollout_is() { (b deploy status "$1" -o json || true) | jq -e ".rollout == \"$2\""; }
 serve() { echo "$SERVE" "$1" "$2" /run/sick; } # ADDRESS PORT
+# shellcheck disable=SC2016 # the host replaces it
+own_port='${BLIXARD_PORT_HTTP}'
 quick=every=200ms,timeout=5s
 rolling=(--healthy-for 1s --shutdown-delay 0s)
 
 # shellcheck disable=SC2046 # the words of a command
 {
 	b deploy define app --copies 1 --ports http=8001 --check "http=/,$quick" "${rolling[@]}" -- $(serve 0.0.0.0 8001)
+	b deploy define assigned --copies 1 --ports http=auto --check "http=/,$quick" "${rolling[@]}" -- $(serve 0.0.0.0 "$own_port")
 	b deploy define local --copies 1 --ports http=8002 --check "http=/,$quick" "${rolling[@]}" -- $(serve 127.0.0.1 8002)
 	b svc define shop --on n1 --ports http=8080 --check "http=/,$quick" -- $(serve 0.0.0.0 8080)
 	b svc define old --on n2 --ports http=8003 --check "http=/,$quick,grace=5s,restart-after=100ms" -- $(serve 127.0.0.1 8003)
@@ -74,8 +77,11 @@ has_endpoints plain "" || fail "$(b svc endpoints plain)"
 echo "-- a rollout to loopback is reverted, unless the deployment has always been there"
 until_true 60 rollout_is app Complete
 until_true 60 rollout_is local Complete
+until_true 60 rollout_is assigned Complete
 # shellcheck disable=SC2046 # likewise
 b deploy set app --deadline 8s -- $(serve 127.0.0.1 8001) >/dev/null
+# shellcheck disable=SC2046 # likewise
+b deploy set assigned --deadline 8s -- $(serve 127.0.0.1 "$own_port") >/dev/null
 b deploy restart local >/dev/null
 
 echo "-- another server on the port makes nothing ready"
@@ -160,6 +166,7 @@ is near 'node + .state' n1Running || fail "$(b svc show near)"
 
 until_true 60 rollout_is app Reverted
 expect 0 "does not listen on its port http" b deploy history app
+until_true 60 rollout_is assigned Reverted
 until_true 60 rollout_is local Complete
 expect 0 "" test "$(b deploy status local -o json | jq .version)" = 2
 

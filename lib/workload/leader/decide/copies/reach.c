@@ -39,7 +39,7 @@ const char *blx__copies_lost_port(const struct blx__copies *copies, const struct
 		const char *port = target->ports[i].name;
 
 		if ((copy->service->unreachable_ports >> i & 1) != 0 &&
-			blx__service_port(stable, port) != 0 &&
+			blx__service_declares_port(stable, port) &&
 			!is_noted(copies->versions[BLX__STABLE], port)) {
 			return port;
 		}
