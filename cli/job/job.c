@@ -36,7 +36,8 @@ VERB(job_run, VERB_CONNECTED | VERB_LONG)
 {
 	uint64_t run = 0;
 
-	CALL(ctx, blx_job_run, ctx->args.words[0], ctx_left_ms(ctx), &run);
+	CALL(ctx, blx_job_run_args, ctx->args.words[0], ctx->args.words + 1, ctx_left_ms(ctx),
+		&run);
 	if (opt_flag(&ctx->args, OPT_WAIT)) {
 		must(ctx, wait_for(ctx, run));
 	}
@@ -98,9 +99,48 @@ VERB(job_ls, VERB_CONNECTED)
 	return status_show_rows(ctx, json_pack("{s:o}", "jobs", job_read(ctx)), "jobs", columns);
 }
 
-static const struct status_column run_columns[] = {{"RUN", "number"}, {"STATE", "state"},
-	{"STARTED", "{started_at}"}, {"ENDED", "{ended_at}"}, {"NODE", "{node}"},
-	{"DETAIL", "{detail}"}, {0}};
+static void add_attempt(struct out_table *table, const json_t *run)
+{
+	char number[24];
+
+	(void)snprintf(
+		number, sizeof number, "%lld", (long long)status_integer(run, "retried") + 1);
+	out_table_add(table, status_has_text(run, "started_at") ? number : "");
+}
+
+/* As JSON, which shows where each argument ends. */
+static void add_args(struct out_table *table, const json_t *run)
+{
+	char *text = status_count(run, "args") > 0
+			     ? json_dumps(json_object_get(run, "args"), JSON_COMPACT)
+			     : NULL;
+
+	out_table_add(table, text != NULL ? text : "");
+	free(text);
+}
+
+/* The columns for attempts and arguments appear only if a run has some. */
+static void print_runs(const json_t *runs)
+{
+	struct status_column columns[9] = {{"RUN", "number"}, {"STATE", "state"},
+		{"STARTED", "{started_at}"}, {"ENDED", "{ended_at}"}, {"NODE", "{node}"}};
+	bool has_retries = false;
+	bool has_args = false;
+	size_t count = 5;
+
+	FOREACH_ITEM (run, runs) {
+		has_retries = has_retries || status_integer(run, "retried") > 0;
+		has_args = has_args || status_count(run, "args") > 0;
+	}
+	if (has_retries) {
+		columns[count++] = (struct status_column){"ATTEMPT", .add = add_attempt};
+	}
+	if (has_args) {
+		columns[count++] = (struct status_column){"ARGUMENTS", .add = add_args};
+	}
+	columns[count] = (struct status_column){"DETAIL", "{detail}"};
+	status_print_more(runs, columns);
+}
 
 static void print_job(const struct ctx *ctx, const json_t *job)
 {
@@ -116,13 +156,16 @@ static void print_job(const struct ctx *ctx, const json_t *job)
 	out_table_add_field(&table, "timeout", timeout);
 	out_table_add_field(&table, "overlap", status_text(job, "overlap"));
 	out_table_add_field(&table, "missed", status_text(job, "missed"));
+	if (status_integer(job, "retries") != 0) {
+		out_table_add_field(&table, "retries", ctx_fill(ctx, job, "{retries}"));
+	}
 	out_table_add_field(&table, "last success", status_text(job, "succeeded_at"));
 	if (status_integer(job, "skipped") != 0) {
 		out_table_add_field(
 			&table, "skipped", ctx_fill(ctx, job, "{skipped}, last at {skipped_at}"));
 	}
 	out_table_print(&table);
-	status_print_more(json_object_get(job, "runs"), run_columns);
+	print_runs(json_object_get(job, "runs"));
 }
 
 VERB(job_status, VERB_CONNECTED)

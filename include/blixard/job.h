@@ -70,7 +70,7 @@ BLX_API int blx_job_run(blx_client *client, const char *name, uint32_t timeout_m
 
 /*
  * Like blx_job_run(), with arguments that replace the word "${BLIXARD_ARGS}" in the job's command.
- * args ends with NULL; NULL: none. A queued run with the same arguments counts. Whoever may read
+ * args ends with NULL; NULL: none. A queued run with the same arguments counts. Any reader of
  * the job can read them. BLX_EINVAL: the command lacks that word, or an argument is not UTF-8.
  * BLX_ETOOBIG: they take more than 1024 bytes with their NULs. BLX_EVERSION: the cluster version
  * is below 6.

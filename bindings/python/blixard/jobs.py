@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """client.jobs. include/blixard/job.h has the rules."""
 import ctypes
-import dataclasses
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -25,6 +24,8 @@ class JobRun:
     token: int
     exit_status: int | None
     detail: str  #: why it has ended so, or what it waits for
+    args: tuple[str, ...] = ()
+    retried: int = 0  #: attempts before the current or last one
 
 
 @dataclass(frozen=True)
@@ -38,8 +39,8 @@ class Job:
 
 
 def _job_of(status: records.Json) -> Job:
-    runs = tuple(JobRun(*(run[part.name] for part in dataclasses.fields(JobRun)))
-                 for run in status["runs"])
+    runs = tuple(JobRun(run["number"], run["state"], run["node"], run["token"], run["exit_status"],
+                        run["detail"], tuple(run["args"]), run["retried"]) for run in status["runs"])
     return Job(status["name"], status["calendar"], status["suspended"], runs, status)
 
 
@@ -56,25 +57,29 @@ class Jobs(Group[Mode]):
                calendar: str | None = None, run_timeout: Duration | None = None,
                overlap: Literal["skip", "queue", "replace"] = "skip",
                missed: Literal["run", "skip"] = "run", history: int | None = None,
+               retries: int | None = None,
                suspended: bool | None = None, timeout: Duration | None = None,
                **service: Any) -> Request[None]:
         """Defines a job, or replaces its whole definition. Without a calendar it runs now.
         service has the fields of services.define()."""
         definition = records.definition(command=records.optional_words(command), **service)
         definition.update(calendar=calendar, overlap=overlap, missed=missed, history=history,
-                          suspended=suspended,
+                          retries=retries, suspended=suspended,
                           timeout=None if run_timeout is None else round(seconds(run_timeout) * 1000))
         return change(lib.blx_job_define, text(name), text(json.dumps(definition)), ms(timeout),
                       None)
 
     @method
-    def run(self, name: str, *, timeout: Duration | None = None) -> Request[int]:
-        """Runs the job now, or after its active run. Returns the number to wait() for."""
-        arguments = text(name), ms(timeout)
+    def run(self, name: str, args: Sequence[str] = (), *,
+            timeout: Duration | None = None) -> Request[int]:
+        """Runs the job now, or after its active run. args replace the word "${BLIXARD_ARGS}" in
+        its command. Returns the number to wait() for."""
+        words = [text(word) for word in records.optional_words(args) or ()]
+        arguments = text(name), (ctypes.c_char_p * (len(words) + 1))(*words), ms(timeout)
 
         def queue(client: int) -> int:
             number = ctypes.c_uint64()
-            checked(lib.blx_job_run, client, *arguments, number)
+            checked(lib.blx_job_run_args, client, *arguments, number)
             return number.value
 
         return Request(queue, refused=WRITE)
@@ -116,7 +121,7 @@ class Jobs(Group[Mode]):
 
     @method
     def stop(self, name: str, *, timeout: Duration | None = None) -> Request[None]:
-        """Stops the active run and the queued one. The calendar goes on."""
+        """Stops the active run and the queued ones. The calendar goes on."""
         return change(lib.blx_job_stop, text(name), ms(timeout))
 
     @method

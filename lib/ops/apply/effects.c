@@ -3,6 +3,7 @@
 
 #include "ops/apply/files.h"
 #include "ops/apply/sources.h"
+#include "ops/apply/jobs.h"
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
 #include "ops/base/timeout.h"
@@ -234,7 +235,7 @@ bool blx__effects_is_same_start(const json_t *awaited, const blx_record *record)
 
 /* ---- all subjects ----------------------------------------------------------------- */
 
-/* A job without a calendar runs once for each definition. */
+/* A job without a calendar runs once for each definition, unless it takes arguments. */
 static bool job_is_awaited(const struct search *search, const char *name)
 {
 	json_t *given = json_loads(
@@ -242,7 +243,8 @@ static bool job_is_awaited(const struct search *search, const char *name)
 			json_object_get(search->plan->desired->entries[SECTION_JOBS], name),
 			"value"),
 		0, NULL);
-	bool is = given != NULL && blx__field_is(given, "calendar", "");
+	bool is = given != NULL && blx__field_is(given, "calendar", "") &&
+		  !blx__job_takes_args(given);
 
 	json_decref(given);
 	return is;

@@ -4,6 +4,7 @@
 #include "ops/base/json.h"
 
 #include <blixard/blixard.h>
+#include <string.h>
 
 static const json_t *stored_of(const struct stored *stored, int section, const char *name)
 {
@@ -44,4 +45,18 @@ json_t *blx__job_fields(const struct stored *stored, json_t *shape, const char *
 		return NULL;
 	}
 	return fields;
+}
+
+bool blx__job_takes_args(const json_t *definition)
+{
+	const json_t *command = json_object_get(definition, "command");
+
+	for (size_t i = 1; i < json_array_size(command); i++) {
+		const char *word = json_string_value(json_array_get(command, i));
+
+		if (word != NULL && strcmp(word, JOB_ARGS_WORD) == 0) {
+			return true;
+		}
+	}
+	return false;
 }

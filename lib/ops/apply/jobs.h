@@ -20,4 +20,9 @@ int blx__job_define(blx_txn *txn, const struct stored *stored, const char *name,
 /* Returns the stored definition, with the fields of the shape. NULL: out of memory. */
 json_t *blx__job_fields(const struct stored *stored, json_t *shape, const char *name);
 
+/* In a command, the place for the arguments of a run. */
+#define JOB_ARGS_WORD "${BLIXARD_ARGS}"
+
+bool blx__job_takes_args(const json_t *definition);
+
 #endif

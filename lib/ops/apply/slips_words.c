@@ -3,6 +3,8 @@
  * the habits of a shell, or from YAML, which splits, joins and cuts what has no quotes. */
 #include "ops/apply/slips_impl.h"
 
+#include "ops/apply/jobs.h"
+
 #include <string.h>
 
 #define CAPITALS       "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -51,6 +53,13 @@ static bool is_port(const char *variable)
 	return strncmp(variable, PORT_REFERENCE, strlen(PORT_REFERENCE)) == 0;
 }
 
+static bool is_replaced(const struct search *search, const char *variable)
+{
+	return is_port(variable) ? search->has_auto_port
+				 : strcmp(search->section->name, "jobs") == 0 &&
+					   strcmp(variable, JOB_ARGS_WORD) == 0;
+}
+
 /* JSON has only one kind of quotes, so its author could not say that the dollar is meant. */
 static bool warn_of_variable(
 	const struct search *search, const char *field, const struct node *word)
@@ -58,7 +67,7 @@ static bool warn_of_variable(
 	int len = 0;
 	const char *variable = find_variable(word->text, &len);
 
-	while (variable != NULL && search->has_auto_port && is_port(variable)) {
+	while (variable != NULL && is_replaced(search, variable)) {
 		variable = find_variable(variable + len, &len);
 	}
 	if (variable != NULL && is_port(variable)) {

@@ -33,6 +33,12 @@ static json_t *remedy_of(const char *name, const json_t *run)
 	char buffer[EXAM_WORD_SIZE];
 	const char *word = blx__exam_word(name, buffer);
 
+	if (json_array_size(json_object_get(run, "args")) > 0) {
+		return json_sprintf(
+			"See \"blixard job status %s\" for its cause and its arguments. To "
+			"repeat it, run \"blixard job run %s --wait -- ARGUMENT...\".",
+			word, word);
+	}
 	if (blx__field_is(run, "node", "")) {
 		return json_sprintf(
 			"No host has started it; see \"blixard job status %s\". Remove the "

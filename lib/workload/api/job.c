@@ -3,7 +3,13 @@
 #include "workload/api/job.h"
 
 #include "client/kit/change.h"
+#include "client/kit/deadline.h"
+#include "client/kit/load.h"
+#include "core/base/mem.h"
 #include "core/base/opts.h"
+#include "store/record/job/args.h"
+
+#include <string.h>
 
 /* ---- reading -------------------------------------------------------------------- */
 
@@ -40,35 +46,52 @@ enum order_kind { RUN, STOP, SUSPEND, RESUME };
 
 struct order {
 	enum order_kind kind;
-	int64_t run; /* set by RUN */
+	const struct blx__run *like; /* of RUN: has its arguments */
+	int64_t run;                 /* set by RUN */
 };
 
-static void follow_order(struct order *order, struct blx__job *job)
+static int queue_run(struct order *order, struct blx__job *job, blx_error *error)
 {
-	struct blx__run *runs[] = {blx__job_queued(job), blx__job_active(job)};
+	struct blx__run *run = blx__job_queued_like(job, order->like);
 
-	if (order->kind == RUN) {
-		order->run =
-			runs[0] != NULL
-				? runs[0]->number
-				: blx__job_queue(job, BLX__RUN_BY_OPERATOR, blx__wall_ns())->number;
-	} else if (order->kind == STOP) {
-		for (size_t i = 0; i < 2; i++) {
-			if (runs[i] != NULL) {
-				blx__run_stop(runs[i], BLX__RUN_STOPPED,
-					"an operator has stopped it", blx__wall_ns());
-			}
+	if (run == NULL && blx__job_queue_is_full(job)) {
+		return blx__error_set(error, BLX_EBUSY,
+			"%d runs are queued, which is the limit; try again when one has started",
+			BLX__JOB_QUEUE_MAX);
+	}
+	if (run == NULL) {
+		run = blx__job_queue(job, BLX__RUN_BY_OPERATOR, blx__wall_ns());
+		run->args_count = order->like->args_count;
+		memcpy(run->args, order->like->args, sizeof run->args);
+	}
+	order->run = run->number;
+	return 0;
+}
+
+static void stop_runs(struct blx__job *job)
+{
+	for (struct blx__run *run = job->runs; run < job->runs + job->runs_count; run++) {
+		if (!blx__run_has_ended(run)) {
+			blx__run_stop(run, BLX__RUN_STOPPED, "an operator has stopped it",
+				blx__wall_ns());
 		}
-	} else {
-		job->is_scheduled = job->is_scheduled && !(job->suspended && order->kind == RESUME);
-		job->suspended = order->kind == SUSPEND;
 	}
 }
 
 static int store_order(struct blx__edit *edit, struct blx__job *job, blx_error *error)
 {
-	follow_order(edit->data, job);
-	return blx__job_store(edit, job, error);
+	struct order *order = edit->data;
+	int rv = 0;
+
+	if (order->kind == RUN) {
+		rv = queue_run(order, job, error);
+	} else if (order->kind == STOP) {
+		stop_runs(job);
+	} else {
+		job->is_scheduled = job->is_scheduled && !(job->suspended && order->kind == RESUME);
+		job->suspended = order->kind == SUSPEND;
+	}
+	return rv != 0 ? rv : blx__job_store(edit, job, error);
 }
 
 static int plan_order(struct blx__edit *edit, blx_error *error)
@@ -90,16 +113,61 @@ static int give_order(blx_client *client, const char *name, uint32_t timeout_ms,
 	return blx__edit_run(&edit, client, timeout_ms, NULL, error);
 }
 
-int blx_job_run(blx_client *client, const char *name, uint32_t timeout_ms, uint64_t *ret_run,
-	blx_error *error)
+/* The leader fails such a run too. So the right to read the service is not needed, and the order
+ * reports a missing job. */
+static int check_args(blx_client *client, const char *name, const struct blx__run *run,
+	uint32_t timeout_ms, blx_error *error)
 {
-	struct order order = {.kind = RUN};
-	int rv = give_order(client, name, timeout_ms, &order, error);
+	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	blx_error why = BLX_ERROR_INIT;
+	const char *fault;
+	uint64_t revision;
+	int rv;
 
+	if (service == NULL) {
+		return blx__edit_no_memory(error);
+	}
+	opts.timeout_ms = timeout_ms;
+	opts.consistency = BLX_READ_LINEARIZABLE;
+	rv = blx__record_load(client, BLX_RECORD_SERVICE, name, &opts, service, &revision, &why);
+	if (rv == BLX_ENOENT || rv == BLX_EPERM) {
+		return 0;
+	}
+	if (rv != 0) {
+		blx__error_copy(error, &why);
+		return rv;
+	}
+	blx__free(service->extra);
+	fault = blx__service_is_job(service) ? blx__run_args_fault(run, service) : NULL;
+	return fault != NULL ? blx__error_set(error, BLX_EINVAL, "job %.64s: %s", name, fault) : 0;
+}
+
+int blx_job_run_args(blx_client *client, const char *name, const char *const *args,
+	uint32_t timeout_ms, uint64_t *ret_run, blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+
+	uint64_t until_ns = blx__until_ns(timeout_ms);
+	struct blx__run like = {.args_count = 0};
+	struct order order = {.kind = RUN, .like = &like};
+	int rv = blx__run_set_args(&like, args, error);
+
+	if (rv == 0 && like.args_count > 0 && client != NULL && name != NULL) {
+		rv = check_args(client, name, &like, timeout_ms, error);
+		timeout_ms = blx__left_ms(until_ns);
+	}
+	rv = rv != 0 ? rv : give_order(client, name, timeout_ms, &order, error);
 	if (rv == 0 && ret_run != NULL) {
 		*ret_run = (uint64_t)order.run;
 	}
 	return rv;
+}
+
+int blx_job_run(blx_client *client, const char *name, uint32_t timeout_ms, uint64_t *ret_run,
+	blx_error *error)
+{
+	return blx_job_run_args(client, name, NULL, timeout_ms, ret_run, error);
 }
 
 int blx_job_stop(blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error)

@@ -12,6 +12,7 @@
 #include "store/record/table/defined.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 struct status {
@@ -49,8 +50,9 @@ static int read_service(struct status *status, blx_error *error)
 
 static const char *detail_of(const struct status *status, const struct blx__run *run)
 {
-	return run->state == BLX__RUN_STARTING && run->ending == 0 ? status->service.detail
-								   : run->detail;
+	return run->state == BLX__RUN_STARTING && run->ending == 0 && run->retry_at == 0
+		       ? status->service.detail
+		       : run->detail;
 }
 
 /* ---- describing ----------------------------------------------------------------- */
@@ -62,6 +64,7 @@ static json_t *run_json(const struct status *status, const struct blx__run *run)
 	bool has_status = run->state == BLX__RUN_SUCCEEDED || run->exit_status != 0;
 
 	(void)json_object_del(json, "ending");
+	(void)json_object_del(json, "retries_left");
 	if (json_object_set_new(json, "detail", json_string(detail_of(status, run))) != 0 ||
 		(!has_status && json_object_set_new(json, "exit_status", json_null()) != 0)) {
 		json_decref(json);
@@ -189,13 +192,17 @@ int blx_job_status(blx_client *client, const char *name, const blx_read_opts *op
 static int judge(const struct status *status, const struct blx__run *run, blx_error *error)
 {
 	const char *detail = detail_of(status, run);
+	char attempt[40] = "";
 
 	if (run->state == BLX__RUN_SUCCEEDED) {
 		return 0;
 	}
+	if (run->retried > 0 && blx__run_has_ended(run)) {
+		(void)snprintf(attempt, sizeof attempt, " in attempt %" PRId64, run->retried + 1);
+	}
 	(void)blx__error_set(error, blx__run_has_ended(run) ? BLX_EFAILED : BLX_ETIMEOUT,
-		"job %s: run %" PRId64 " is %s%s%s%s%s", status->name, run->number,
-		blx__run_states[run->state], run->node[0] != '\0' ? " on " : "", run->node,
+		"job %s: run %" PRId64 " is %s%s%s%s%s%s", status->name, run->number,
+		blx__run_states[run->state], attempt, run->node[0] != '\0' ? " on " : "", run->node,
 		detail[0] != '\0' ? ": " : "", detail);
 	return blx__run_has_ended(run) ? BLX_EFAILED : BLX__AWAIT_PENDING;
 }

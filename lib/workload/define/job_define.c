@@ -5,6 +5,7 @@
 #include "client/kit/change.h"
 #include "core/base/mem.h"
 #include "core/os/fd.h"
+#include "store/record/job/args.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/table/defined.h"
 #include "store/record/table/encode.h"
@@ -125,6 +126,7 @@ static int take_own_fields(const struct blx__edit *edit, const struct blx__job *
 	int rv = record != NULL ? blx__edit_take_own(edit, record, error)
 				: blx__edit_no_memory(error);
 
+	rv = rv != 0 ? rv : blx__record_check_added(&blx__job_record, record, error);
 	if (rv == 0) {
 		rv = blx__record_read(&blx__job_record, record, job, error);
 	}
@@ -161,13 +163,17 @@ int blx__job_kind_check(struct blx__edit *edit, blx_error *error)
 		return blx__error_set(error, BLX_EINVAL,
 			"job %s: wanted: a job has \"suspended\" instead", edit->name);
 	}
+	if (blx__command_check_args(edit->name, &edit->from->service, error) != 0) {
+		return BLX_EINVAL;
+	}
 	return forbidden != NULL
 		       ? blx__error_set(error, BLX_EINVAL, "job %s: a job cannot have \"%s\"",
 				 edit->name, forbidden)
 		       : blx__service_kind_check(edit, error);
 }
 
-/* A job without a calendar runs when it is new, and when its service changes. */
+/* A job without a calendar runs when it is new, and when its service changes. One that takes
+ * arguments waits for them. */
 static int merge_into(struct blx__edit *edit, struct blx__job *jobs, blx_error *error)
 {
 	struct blx__job *job = &jobs[1];
@@ -179,7 +185,9 @@ static int merge_into(struct blx__edit *edit, struct blx__job *jobs, blx_error *
 	if (rv != 0) {
 		return rv;
 	}
-	if (job->calendar[0] == '\0' && !job->suspended && blx__job_queued(job) == NULL &&
+	if (job->calendar[0] == '\0' && !job->suspended &&
+		blx__job_queued_like(job, NULL) == NULL && !blx__job_queue_is_full(job) &&
+		!blx__command_takes_args(&edit->from->service) &&
 		(!edit->exists || json_object_size(edit->diff) > 0)) {
 		(void)blx__job_queue(job, BLX__RUN_BY_DEFINITION, blx__wall_ns());
 	}

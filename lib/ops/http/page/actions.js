@@ -64,7 +64,7 @@ export const ACTIONS = {
 	},
 	jobs: {
 		run: ["Run", "A run starts as soon as no other one is active."],
-		stop: ["Stop", "The active run and the queued one stop. The calendar still applies."],
+		stop: ["Stop", "The active run and the queued ones stop. The calendar still applies."],
 		suspend: ["Suspend", "The calendar starts no run until the job is resumed."],
 		resume: ["Resume", "The calendar starts runs again."],
 	},

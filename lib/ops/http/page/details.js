@@ -198,6 +198,8 @@ async function job(view) {
 		await placement({...view, kind: "services"}, derived),
 		panel("Runs", {Run: run => run.number,
 			State: run => markState(run.state, FAILED_RUN.test(run.state)),
+			...status.runs.some(run => run.args.length > 0) && {Arguments: run => JSON.stringify(run.args)},
+			...status.retries > 0 && {Attempt: run => run.started_at && run.retried + 1},
 			Cause: run => run.cause, Age: run => age(run.started_at),
 			Took: run => seconds(run) >= 0 && `${number(seconds(run))} s`, Exit: run => run.exit_status,
 			Node: run => link("nodes", run.node),

@@ -73,6 +73,8 @@ static bool recover_job(struct blx__job *job)
 	for (size_t i = 0; i < job->runs_count; i++) {
 		struct blx__run *run = &job->runs[i];
 
+		has_changed = has_changed || run->retries_left > 0;
+		run->retries_left = 0; /* the old cluster may have made them */
 		if (run->state == BLX__RUN_QUEUED || run->state == BLX__RUN_STARTING) {
 			blx__run_stop(run, BLX__RUN_LOST,
 				"the cluster was recovered: the old one may have started it",

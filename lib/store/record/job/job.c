@@ -35,6 +35,11 @@ static const struct blx__field run_fields[] = {
 	{COUNTER(struct blx__run, token)},
 	{INTEGER(struct blx__run, exit_status, 0, 255)},
 	{TEXT(struct blx__run, detail)},
+	{WORDS(struct blx__run, args), .since = BLX__FORMAT_RUN_ARGS},
+	{INTEGER(struct blx__run, retried, 0, BLX__JOB_RETRIES_MAX), .since = BLX__FORMAT_RUN_ARGS},
+	{INTEGER(struct blx__run, retries_left, 0, BLX__JOB_RETRIES_MAX),
+		.since = BLX__FORMAT_RUN_ARGS},
+	{TIME(struct blx__run, retry_at), .since = BLX__FORMAT_RUN_ARGS},
 };
 
 const struct blx__record blx__run_record = PART("a run", struct blx__run, run_fields);
@@ -51,6 +56,8 @@ static const struct blx__field job_fields[] = {
 		DEFINED("Whether missed due times become one run.")},
 	{INTEGER(struct blx__job, history, 0, BLX__JOB_HISTORY_MAX), .is_omitted = true,
 		DEFINED("Ended runs that are kept. Default: 10.")},
+	{INTEGER(struct blx__job, retries, 0, BLX__JOB_RETRIES_MAX), ADDED(BLX__FORMAT_RUN_ARGS),
+		DEFINED("Further attempts of a run that fails or is lost. Default: 0.")},
 	{BOOL(struct blx__job, suspended), .is_kept = true,
 		DEFINED("Only an operator starts a run. Default: the job stays as it is.")},
 	{TIME(struct blx__job, handled_until)},
@@ -95,6 +102,25 @@ static int check_calendar(const struct blx__job *job, blx_error *error)
 	return 0;
 }
 
+/* like NULL: no arguments. */
+static bool is_queued_like(const struct blx__run *run, const struct blx__run *like)
+{
+	return run->state == BLX__RUN_QUEUED &&
+	       (like != NULL ? run->args_count == like->args_count &&
+				       memcmp(run->args, like->args, sizeof run->args) == 0
+			     : run->args_count == 0);
+}
+
+static bool repeats_queued_run(const struct blx__job *job, const struct blx__run *run)
+{
+	for (const struct blx__run *other = job->runs; other < run; other++) {
+		if (is_queued_like(other, run)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 bool blx__job_has_valid_runs(const struct blx__job *job)
 {
 	size_t queued = 0;
@@ -106,9 +132,12 @@ bool blx__job_has_valid_runs(const struct blx__job *job)
 
 		queued += run->state == BLX__RUN_QUEUED;
 		active += run->state != BLX__RUN_QUEUED && !blx__run_has_ended(run);
-		is_valid = is_valid && (run->ending == 0 || run->ending > BLX__RUN_SUCCEEDED);
+		is_valid = is_valid && (run->ending == 0 || run->ending > BLX__RUN_SUCCEEDED) &&
+			   (run->state != BLX__RUN_QUEUED || !repeats_queued_run(job, run)) &&
+			   run->retried + run->retries_left <= BLX__JOB_RETRIES_MAX &&
+			   (run->retry_at == 0 || run->state == BLX__RUN_STARTING);
 	}
-	return queued <= 1 && active <= 1 && is_valid;
+	return queued <= BLX__JOB_QUEUE_MAX && active <= 1 && is_valid;
 }
 
 bool blx__job_lacks_numbers(const struct blx__job *job)
@@ -202,6 +231,26 @@ struct blx__run *blx__job_queued(struct blx__job *job)
 	return find_run(job, BLX__RUN_QUEUED, BLX__RUN_QUEUED);
 }
 
+struct blx__run *blx__job_queued_like(struct blx__job *job, const struct blx__run *like)
+{
+	for (size_t i = 0; i < job->runs_count; i++) {
+		if (is_queued_like(&job->runs[i], like)) {
+			return &job->runs[i];
+		}
+	}
+	return NULL;
+}
+
+bool blx__job_queue_is_full(const struct blx__job *job)
+{
+	size_t queued = 0;
+
+	for (size_t i = 0; i < job->runs_count; i++) {
+		queued += job->runs[i].state == BLX__RUN_QUEUED;
+	}
+	return queued >= BLX__JOB_QUEUE_MAX;
+}
+
 /* Returns the index of the last failure that no success follows; runs_count: there is none. */
 static size_t standing_failure(const struct blx__job *job)
 {
@@ -250,10 +299,10 @@ void blx__job_trim(struct blx__job *job)
 
 struct blx__run *blx__job_queue(struct blx__job *job, int cause, int64_t due_at)
 {
-	PRE(blx__job_queued(job) == NULL);
+	PRE(!blx__job_queue_is_full(job));
 
 	blx__job_trim(job);
-	INVARIANT(job->runs_count <= BLX__JOB_HISTORY_MAX + 1); /* blx__job_check() */
+	INVARIANT(job->runs_count < COUNT(job->runs)); /* blx__job_check() */
 	job->last_run += job->last_run < COUNTER_MAX;
 	job->runs[job->runs_count] =
 		(struct blx__run){.number = job->last_run, .cause = cause, .due_at = due_at};
@@ -264,6 +313,9 @@ void blx__run_stop(struct blx__run *run, int state, const char *detail, int64_t 
 {
 	PRE(!blx__run_has_ended(run));
 
+	if (state != BLX__RUN_FAILED && state != BLX__RUN_LOST) {
+		run->retries_left = 0;
+	}
 	if (run->state == BLX__RUN_QUEUED) {
 		run->state = state;
 		run->ended_at = time_ns;

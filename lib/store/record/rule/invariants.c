@@ -151,6 +151,7 @@ static const char *run_broken_invariant(
 	const struct blx__run *old = run_find(before, run->number);
 	const struct blx__run *was = old != NULL ? old : run;
 	bool is_active = run->state == BLX__RUN_STARTING || run->state == BLX__RUN_RUNNING;
+	bool is_retry = run->retried > was->retried;
 	const struct clause clauses[] = {
 		/* The record. */
 		{run->number > (i > 0 ? after->runs[i - 1].number : 0) &&
@@ -166,13 +167,18 @@ static const char *run_broken_invariant(
 				(run->due_at > before->handled_until &&
 					run->due_at <= after->handled_until),
 			"a due time becomes a run once, in the step that handles it"},
-		{blx__run_has_ended(was) ? run->state == was->state : run->state >= was->state,
+		{blx__run_has_ended(was) ? run->state == was->state
+					 : run->state >= was->state || is_retry,
 			"a run only moves towards its end, which is final"},
 		{was->state < BLX__RUN_RUNNING ||
 				(run->token == was->token && is(run->node, was->node)),
 			"a claimed run stays on its node, under its token"},
-		{was->ending == 0 || !is_active || run->ending == was->ending,
+		{was->ending == 0 || !is_active || run->ending == was->ending || is_retry,
 			"the stop of a run is not taken back"},
+		{was->state == BLX__RUN_QUEUED || (run->retried >= was->retried &&
+							  run->retried + run->retries_left <=
+								  was->retried + was->retries_left),
+			"each further attempt uses up a retry"},
 	};
 
 	return FIRST_BROKEN(clauses);
@@ -183,7 +189,7 @@ const char *blx__job_broken_invariant(const struct blx__job *before, const struc
 	const struct blx__job *was = before != NULL ? before : after;
 	const struct clause clauses[] = {
 		{blx__job_has_valid_runs(after),
-			"a job has one active run and one queued run at most"},
+			"a job has one active run at most, and its queued runs differ"},
 		{after->last_run >= was->last_run, "the last_run of a job never decreases"},
 		{after->handled_until >= was->handled_until, "a handled due time stays handled"},
 		{!has_lost_run(was, after), "a run stays in the record until it has ended"},

@@ -11,7 +11,7 @@
 #include "store/record/service/ports.h"
 #include "store/record/table/fields.h"
 #include "store/record/input/inputs.h"
-#include "store/record/job/job.h"
+#include "store/record/job/args.h"
 #include "store/record/table/label.h"
 #include "store/record/table/structs.h"
 #include "store/record/table/types_impl.h"
@@ -144,9 +144,61 @@ static int check_command(const struct blx__txn_line *put, const json_t *owner, s
 		blx__key_label(put->key, put->key_len, path), words_max, BLX__SHORT_WORD_LEN_MAX);
 }
 
+static int refuse_for_job(const struct blx__txn_line *put, const char *what, blx_error *error)
+{
+	char path[BLX__PATH_TEXT_SIZE];
+
+	return blx__error_set(error, BLX_EVERSION,
+		"%.80s: some members are too old for a job with %s; upgrade all members",
+		blx__key_label(put->key, put->key_len, path), what);
+}
+
+/* An earlier host would pass the word itself to the program. */
+static bool takes_args(const json_t *service)
+{
+	const json_t *command = json_object_get(service, "command");
+
+	for (size_t i = 1; i < json_array_size(command); i++) {
+		const char *word = json_string_value(json_array_get(command, i));
+
+		if (word != NULL && strcmp(word, BLX__ARGS_WORD) == 0) {
+			return json_object_get(service, "job_state") != NULL;
+		}
+	}
+	return false;
+}
+
+/* An earlier member ignores "retries", and cannot read a run with a field that it lacks, or more
+ * runs than it has room for. */
+static int check_job(const struct blx__txn_line *put, uint32_t version, blx_error *error)
+{
+	bool nomem = false;
+	json_t *root = blx__json_parse(put->value, put->value_len, 0, &nomem);
+	const json_t *runs = json_object_get(root, "runs");
+	bool is_too_new = json_integer_value(json_object_get(root, "retries")) != 0 ||
+			  json_array_size(runs) > BLX__JOB_HISTORY_MAX + 2;
+
+	for (size_t i = 0; i < json_array_size(runs); i++) {
+		for (size_t k = 0; k < blx__run_record.count; k++) {
+			const struct blx__field *field = &blx__run_record.fields[k];
+
+			is_too_new |= field->since > version &&
+				      json_object_get(json_array_get(runs, i), field->name) != NULL;
+		}
+	}
+	json_decref(root);
+	if (nomem) {
+		return blx__error_set(error, BLX_ENOMEM, "a job: out of memory");
+	}
+	return is_too_new ? refuse_for_job(put, "retries or arguments", error) : 0;
+}
+
 static int check_commands(const struct blx__txn_line *put, int kind, const json_t *root,
 	uint32_t version, blx_error *error)
 {
+	if (kind == BLX_RECORD_SERVICE && version < BLX__FORMAT_RUN_ARGS && takes_args(root)) {
+		return refuse_for_job(put, "arguments", error);
+	}
 	if (kind == BLX_RECORD_SERVICE &&
 		check_command(put, root, BLX__SHORT_WORDS_MAX, version, error) != 0) {
 		return BLX_EVERSION;
@@ -238,6 +290,10 @@ int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_
 		blx__job_key_is(put->key, put->key_len)) {
 		return blx__error_set(error, BLX_EVERSION,
 			"some members are too old for jobs; upgrade all members");
+	}
+	if (version < BLX__FORMAT_RUN_ARGS && put->kind == BLX__TXN_PUT &&
+		blx__job_key_is(put->key, put->key_len)) {
+		return check_job(put, version, error);
 	}
 	if (version < BLX__FORMAT && put->kind == BLX__TXN_PUT &&
 		blx__deployment_key_is(put->key, put->key_len)) {

@@ -17,16 +17,17 @@ static bool decode(const struct blx__item *item, struct blx__job *ret_job)
 	return ok;
 }
 
-/* Returns the first run that has got a host or has ended; NULL: none. */
+/* Returns the first run that has got a host, has ended or awaits a retry; NULL: none. */
 static const struct blx__run *changed_run(const struct blx__job *before, const struct blx__job *now)
 {
 	for (size_t i = 0; i < now->runs_count; i++) {
 		const struct blx__run *run = &now->runs[i];
-		bool is_new = run->state >= BLX__RUN_RUNNING;
+		bool is_new = run->state >= BLX__RUN_RUNNING || run->retry_at != 0;
 
 		for (size_t k = 0; is_new && k < before->runs_count; k++) {
 			is_new = before->runs[k].number != run->number ||
-				 before->runs[k].state != run->state;
+				 before->runs[k].state != run->state ||
+				 before->runs[k].retried != run->retried;
 		}
 		if (is_new) {
 			return run;
@@ -39,7 +40,10 @@ static bool tell(const struct blx__job *before, const struct blx__job *now, stru
 {
 	const struct blx__run *run = changed_run(before, now);
 
-	if (run != NULL) {
+	if (run != NULL && run->retry_at != 0) {
+		(void)snprintf(told->text, sizeof told->text, "job %s: run %lld is retried: %s",
+			told->name, (long long)run->number, run->detail);
+	} else if (run != NULL) {
 		(void)snprintf(told->text, sizeof told->text, "job %s: run %lld is %s%s%s%s%s",
 			told->name, (long long)run->number, blx__run_states[run->state],
 			run->node[0] != '\0' ? " on " : "", run->node,

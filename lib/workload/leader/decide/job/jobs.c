@@ -7,16 +7,20 @@
  *	job_state               Pending      Claimed     Succeeded, Failed, Lost
  *	written by              this file    the host (decide/run.h)
  *
+ * A run with retries goes back to Starting when an attempt fails or is lost. Each attempt starts
+ * like a run.
+ *
  * Each step is one transaction that depends on the revisions of both records. A due time becomes a
  * run in the transaction that moves handled_until beyond it, so neither another leader nor another
  * clock finds it again. A run starts only when the service is known to run nowhere.
  */
+#include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/scene/settled.h"
 #include "store/kv/path.h"
-#include "store/record/job/job.h"
+#include "store/record/job/args.h"
 #include "store/record/rule/invariants.h"
 #include "store/record/table/replace.h"
 #include "store/record/rule/rule.h"
@@ -33,6 +37,9 @@
 
 /* A run fails if its service stays this long on a host that cannot start it. */
 #define UNSTARTABLE_NS (10 * BLX__NS_PER_S)
+
+/* The pause before a retry doubles up to this. */
+#define RETRY_PAUSE_MAX_S 120
 
 /* One job in one look. */
 struct step {
@@ -56,7 +63,7 @@ static bool is_idle(const struct blx__service *service)
 
 static void stop_run(struct step *step, struct blx__run *run, int state, const char *detail)
 {
-	step->changes_job |= run->ending == 0;
+	step->changes_job |= run->ending == 0 || run->retries_left > 0;
 	blx__run_stop(run, state, detail, step->scene->time_ns);
 }
 
@@ -65,6 +72,8 @@ static void end_run(struct step *step, struct blx__run *run, int state, const ch
 {
 	run->state = state;
 	run->ending = 0;
+	run->retries_left = 0;
+	run->retry_at = 0;
 	run->ended_at = step->scene->time_ns;
 	run->has_just_ended = true;
 	if (detail != NULL) {
@@ -73,6 +82,30 @@ static void end_run(struct step *step, struct blx__run *run, int state, const ch
 	if (state == BLX__RUN_SUCCEEDED) {
 		step->job.succeeded_at = run->ended_at;
 	}
+	step->changes_job = true;
+}
+
+/* Like end_run(), unless another attempt follows. */
+static void end_attempt(struct step *step, struct blx__run *run, int state, const char *detail)
+{
+	int64_t pause_s = run->retried < 7 ? INT64_C(1) << run->retried : RETRY_PAUSE_MAX_S;
+	char text[2 * BLX__DETAIL_MAX];
+
+	if (run->retries_left == 0 || (state != BLX__RUN_FAILED && state != BLX__RUN_LOST)) {
+		end_run(step, run, state, detail);
+		return;
+	}
+	run->state = BLX__RUN_STARTING;
+	run->ending = 0;
+	run->exit_status = 0;
+	run->retried++;
+	run->retries_left--;
+	run->retry_at = step->scene->time_ns + pause_s * BLX__NS_PER_S;
+	(void)snprintf(text, sizeof text, "attempt %lld %s: %s", (long long)run->retried,
+		state == BLX__RUN_LOST ? "was lost" : "has failed",
+		detail != NULL ? detail : run->detail);
+	(void)snprintf(run->detail, sizeof run->detail, "%.*s", BLX__DETAIL_MAX - 1, text);
+	blx__text_cut_whole(run->detail);
 	step->changes_job = true;
 }
 
@@ -85,11 +118,11 @@ static void take_outcome(struct step *step, struct blx__run *run)
 		end_run(step, run, BLX__RUN_SUCCEEDED, "");
 	} else if (service->job_state == BLX__JOB_FAILED) {
 		run->exit_status = service->job_exit;
-		end_run(step, run, BLX__RUN_FAILED, service->detail);
+		end_attempt(step, run, BLX__RUN_FAILED, service->detail);
 	} else if (run->ending != 0 && run->ending != BLX__RUN_LOST) {
-		end_run(step, run, run->ending, NULL);
+		end_attempt(step, run, run->ending, NULL);
 	} else {
-		end_run(step, run, BLX__RUN_LOST, service->detail);
+		end_attempt(step, run, BLX__RUN_LOST, service->detail);
 	}
 }
 
@@ -108,12 +141,26 @@ static bool is_unstartable(const struct step *step)
 		       why.reason == BLX_REASON_NO_PLACE);
 }
 
+/* No retry would help. */
+static void refuse_args(struct step *step, struct blx__run *run)
+{
+	stop_run(step, run, BLX__RUN_FAILED, blx__run_args_fault(run, step->service));
+	run->retries_left = 0;
+}
+
+/* The timeout is that of the whole run, with all its attempts. */
+static bool is_overdue(const struct step *step, const struct blx__run *run)
+{
+	int64_t timeout_ns = step->job.timeout * BLX__NS_PER_MS;
+
+	return timeout_ns > 0 && step->scene->time_ns - run->started_at >= timeout_ns;
+}
+
 /* A run that no host has claimed fails over like a service. A claimed one may have had effects. */
 static void judge_run(struct step *step, struct blx__run *run)
 {
 	const struct blx__service *service = step->service;
 	bool is_claimed = service->job_state == BLX__JOB_CLAIMED;
-	int64_t timeout_ns = step->job.timeout * BLX__NS_PER_MS;
 	char text[2 * BLX__DETAIL_MAX];
 
 	if (service->wanted != BLX_SERVICE_RUNNING) {
@@ -124,7 +171,7 @@ static void judge_run(struct step *step, struct blx__run *run)
 						   : "it was taken from its node");
 	} else if (is_claimed && blx__scene_is_lost(step->scene, service->owner)) {
 		stop_run(step, run, BLX__RUN_LOST, "its host was lost");
-	} else if (timeout_ns > 0 && step->scene->time_ns - run->started_at >= timeout_ns) {
+	} else if (is_overdue(step, run)) {
 		(void)snprintf(text, sizeof text, "it has not %s within its timeout%s%s",
 			is_claimed ? "ended" : "started", service->detail[0] != '\0' ? ": " : "",
 			service->detail);
@@ -133,6 +180,26 @@ static void judge_run(struct step *step, struct blx__run *run)
 		(void)snprintf(text, sizeof text, "%s cannot start it: %s", service->owner,
 			service->detail);
 		stop_run(step, run, BLX__RUN_FAILED, text);
+	} else if (blx__run_args_fault(run, service) != NULL && run->state == BLX__RUN_STARTING) {
+		refuse_args(step, run); /* the job was defined again */
+	}
+}
+
+/* The service still has the outcome of the last attempt. */
+static void follow_pause(struct step *step, struct blx__run *run)
+{
+	char text[2 * BLX__DETAIL_MAX];
+
+	if (run->ending == 0 && is_overdue(step, run)) {
+		(void)snprintf(text, sizeof text, "it has not succeeded within its timeout: %s",
+			run->detail);
+		stop_run(step, run, BLX__RUN_TIMED_OUT, text);
+	}
+	if (run->ending == 0 && blx__run_args_fault(run, step->service) != NULL) {
+		refuse_args(step, run);
+	}
+	if (run->ending != 0) {
+		end_run(step, run, run->ending, NULL);
 	}
 }
 
@@ -142,6 +209,10 @@ static void follow_run(struct step *step, struct blx__run *run)
 
 	if (service == NULL || service->job_state == BLX__JOB_IDLE) {
 		end_run(step, run, BLX__RUN_LOST, "its service was removed");
+		return;
+	}
+	if (run->retry_at != 0) {
+		follow_pause(step, run);
 		return;
 	}
 	if (run->state == BLX__RUN_STARTING && service->job_state != BLX__JOB_PENDING) {
@@ -158,7 +229,7 @@ static void follow_run(struct step *step, struct blx__run *run)
 		judge_run(step, run);
 	}
 	if (is_idle(service)) {
-		end_run(step, run, run->ending, NULL);
+		end_attempt(step, run, run->ending, NULL);
 	}
 }
 
@@ -179,17 +250,18 @@ static void skip_until(struct step *step, const struct blx__schedule *schedule, 
 	}
 }
 
-/* A run that is being stopped does not count as an overlap. */
+/* A run that is being stopped for good does not count as an overlap. */
 static void take_due_time(struct step *step, int64_t due)
 {
 	struct blx__job *job = &step->job;
 	struct blx__run *active = blx__job_active(job);
-	bool overlaps = active != NULL && active->ending == 0;
+	bool overlaps = active != NULL && (active->ending == 0 || active->retries_left > 0);
 
 	if (overlaps && job->overlap == BLX__OVERLAP_REPLACE) {
 		stop_run(step, active, BLX__RUN_REPLACED, "the next run was due");
 	}
-	if (blx__job_queued(job) == NULL && !(overlaps && job->overlap == BLX__OVERLAP_SKIP)) {
+	if (blx__job_queued_like(job, NULL) == NULL && !blx__job_queue_is_full(job) &&
+		!(overlaps && job->overlap == BLX__OVERLAP_SKIP)) {
 		(void)blx__job_queue(job, BLX__RUN_BY_CALENDAR, due);
 		job->handled_until = due;
 		step->changes_job = true;
@@ -224,12 +296,13 @@ static void follow_calendar(struct step *step)
 
 /* ---- the service ---------------------------------------------------------------- */
 
-static void start_run(struct step *step, struct blx__run *run)
+static void start_attempt(struct step *step, struct blx__run *run)
 {
 	struct blx__service *service = step->service;
 
-	run->state = BLX__RUN_STARTING;
-	run->started_at = step->scene->time_ns;
+	PRE(is_idle(service));
+
+	run->retry_at = 0;
 	service->wanted = BLX_SERVICE_RUNNING;
 	service->job_state = BLX__JOB_PENDING;
 	service->job_exit = 0;
@@ -239,10 +312,23 @@ static void start_run(struct step *step, struct blx__run *run)
 	step->changes_service = true;
 }
 
+static void start_run(struct step *step, struct blx__run *run)
+{
+	if (blx__run_args_fault(run, step->service) != NULL) {
+		refuse_args(step, run);
+		return;
+	}
+	run->state = BLX__RUN_STARTING;
+	run->started_at = step->scene->time_ns;
+	run->retried = 0;
+	run->retries_left = step->job.retries;
+	start_attempt(step, run);
+}
+
 static void steer_service(struct step *step)
 {
 	struct blx__service *service = step->service;
-	const struct blx__run *active = blx__job_active(&step->job);
+	struct blx__run *active = blx__job_active(&step->job);
 	struct blx__run *queued = blx__job_queued(&step->job);
 
 	if (service == NULL) {
@@ -252,7 +338,7 @@ static void steer_service(struct step *step)
 			step->changes_job = true;
 		}
 	} else if (service->wanted == BLX_SERVICE_RUNNING &&
-		   (active == NULL || active->ending != 0)) {
+		   (active == NULL || active->ending != 0 || active->retry_at != 0)) {
 		service->wanted = BLX_SERVICE_STOPPED;
 		if (service->owner[0] != '\0' && service->migration[0] == '\0') {
 			blx__service_revoke(service);
@@ -260,6 +346,9 @@ static void steer_service(struct step *step)
 		step->changes_service = true;
 	} else if (active == NULL && queued != NULL && is_idle(service)) {
 		start_run(step, queued);
+	} else if (active != NULL && active->retry_at != 0 &&
+		   active->retry_at <= step->scene->time_ns && is_idle(service)) {
+		start_attempt(step, active);
 	}
 }
 
