@@ -152,6 +152,7 @@ class Workloads(unittest.TestCase):
         self.assertRaisesRegex(blixard.NotFound, "no run has been on a node" + hint, jobs.logs, "sum")
         with self.assertRaisesRegex(blixard.Failed, "run 1 is TimedOut"):
             jobs.wait("sum", jobs.run("sum"), timeout=WAIT_S)
+        self.assertRaisesRegex(blixard.Error, "takes no arguments", jobs.run, "sum", ["a"])
         job = jobs.list()["sum"]
         self.assertEqual((job.suspended, job.runs[0].state, job.runs[0].exit_status), (True, "TimedOut", None))
         self.assertRaisesRegex(blixard.NotFound, "run 1 has been on no node" + hint, jobs.logs, "sum", 1)

@@ -27,6 +27,7 @@ cat >"$dir/site.yaml" <<'YAML'
 x-first: &first {constraints: [{kind: node, values: [n1]}]}
 jobs:
   good: {<<: *first, command: [/bin/sh, -c, 'echo "token $BLIXARD_EPOCH."; sleep 0.2']} # a run that takes time
+  report: {<<: *first, command: [/bin/sh, -c, 'test -e "$1" && exit "$2"; touch "$1"; exit 9', sh, "${BLIXARD_ARGS}"], retries: 1}
   bad: {command: [/bin/sh, -c, exit 3]}
   slow: {command: [/bin/sleep, infinity], timeout: 1s}
   long: {<<: *first, command: [/bin/sleep, infinity]}
@@ -47,6 +48,15 @@ diagnosed '"blixard job logs bad --run 1"' host_on 2
 expect 0 "no changes" host_on 2 apply "$dir/site.yaml"
 host_on 2 dump >"$dir/dump.yaml"
 expect 0 "no changes" host_on 2 apply --prune "$dir/dump.yaml"
+
+# The first attempt makes the file.
+# shellcheck disable=SC2016 # nothing may replace it
+expect 0 1 job run report --wait -- '/run/a $HOME;%n' 0
+# shellcheck disable=SC2016 # likewise
+host_in 1 test -e '/run/a $HOME;%n' || fail "the argument was changed"
+expect 1 "is Failed in attempt 2 on n1: exit-code: exit status 4" job run report --wait -- /run/b 4
+expect 0 '["/run/b","4"]' job status report
+expect 2 "takes no arguments" job run good -- a
 
 expect 0 2 job run good --wait
 for run in 1 2; do

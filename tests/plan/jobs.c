@@ -3,7 +3,7 @@
 #include "story.h"
 
 #include "cluster_impl.h"
-#include "store/record/job/job.h"
+#include "store/record/job/args.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -60,8 +60,13 @@ void job_define(char **args)
 
 void job_run(char **args)
 {
+	struct blx__run *run;
+
 	read_job(args[0]);
-	(void)blx__job_queue(&job, BLX__RUN_BY_OPERATOR, (int64_t)cluster_now_ns());
+	run = blx__job_queue(&job, BLX__RUN_BY_OPERATOR, (int64_t)cluster_now_ns());
+	if (blx__run_set_args(run, (const char *const *)args + 1, NULL) != 0) {
+		script_fail("the arguments are invalid");
+	}
 	write_record("jobs", args[0], blx__record_write(&blx__job_record, &job, NULL));
 }
 
@@ -72,6 +77,16 @@ void job_stop_queued(char **args)
 		script_fail("%s has no queued run", args[0]);
 	}
 	blx__run_stop(blx__job_queued(&job), BLX__RUN_STOPPED, "", (int64_t)cluster_now_ns());
+	write_record("jobs", args[0], blx__record_write(&blx__job_record, &job, NULL));
+}
+
+void job_stop_active(char **args)
+{
+	read_job(args[0]);
+	if (blx__job_active(&job) == NULL) {
+		script_fail("%s has no active run", args[0]);
+	}
+	blx__run_stop(blx__job_active(&job), BLX__RUN_STOPPED, "", (int64_t)cluster_now_ns());
 	write_record("jobs", args[0], blx__record_write(&blx__job_record, &job, NULL));
 }
 

@@ -27,6 +27,7 @@ foreach name : [
     'copies-evicted', 'copies-fault-ends', 'data-rejoined', 'fence-time-reboot', 'first-start-forbidden',
     'gate-timeout', 'job-late-start',
     'pinned-down', 'ports', 'ports-colocation', 'ports-copies', 'ports-floating', 'ports-shared',
+    'job-args', 'job-retries', 'job-retries-lost',
     'ports-auto', 'ports-auto-copies', 'ports-auto-returns',
     'check', 'check-migration', 'check-restart', 'order',
     'colocation', 'colocation-failover', 'colocation-leave', 'colocation-migration',

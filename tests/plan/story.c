@@ -766,6 +766,8 @@ static const struct script_command phrases[] = {
 	{"when an operator aborts the migration", abort_migration},
 	{"when an operator defines the job * with ...", job_define},
 	{"when an operator runs the job *", job_run},
+	{"when an operator runs the job * with ...", job_run},
+	{"when an operator stops the active run of *", job_stop_active},
 	{"when an operator stops the queued run of *", job_stop_queued},
 	{"when the process of * exits with *", job_exit},
 	{"when no member leads for * s", job_lose_leader},

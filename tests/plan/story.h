@@ -48,6 +48,7 @@ bool data_dir_has_serial(char **args);
 void job_define(char **args);
 void job_run(char **args);
 void job_stop_queued(char **args);
+void job_stop_active(char **args);
 void job_exit(char **args);
 void job_lose_leader(char **args);
 bool job_runs_are(char **args);

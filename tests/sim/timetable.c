@@ -89,19 +89,21 @@ static bool define(const struct both *both, const char *fields, struct sim_call 
 		"{\"command\": [%s], \"stop_timeout\": 100, \"history\": 2, %s}", command, fields);
 }
 
-static bool schedule(struct blx__rng *rng, const struct both *both, struct sim_call *call)
+static bool schedule(struct blx__rng *rng, const struct sim_plan *plan, const struct both *both,
+	struct sim_call *call)
 {
 	static const char *const overlaps[] = {"skip", "queue", "replace"};
 	int seconds = 1 + (int)blx__rng_below(rng, 2);
 	const char *overlap = overlaps[blx__rng_below(rng, 3)];
 	const char *missed = sim_chance(rng, 500) ? "run" : "skip";
 	int timeout_ms = sim_chance(rng, 300) ? (int)sim_spread(rng, 200, 3000) : 0;
+	int retries = !plan->upgrade && seconds == 2 ? 2 : 0;
 	char fields[128];
 
 	(void)snprintf(fields, sizeof fields,
 		"\"calendar\": \"*:*:0/%d\", \"overlap\": \"%s\", \"missed\": \"%s\", \"timeout\": "
-		"%d",
-		seconds, overlap, missed, timeout_ms);
+		"%d, \"retries\": %d",
+		seconds, overlap, missed, timeout_ms, retries);
 	return define(both, fields, call);
 }
 
@@ -116,7 +118,7 @@ bool sim_timetable_choose(
 	bool asks;
 
 	if (both->job_revision == 0 || choice < 2) {
-		asks = schedule(rng, both, call);
+		asks = schedule(rng, member->cluster->plan, both, call);
 	} else if (choice < 6) {
 		asks = sim_call_on(call, verbs[blx__rng_below(rng, sizeof verbs / sizeof verbs[0])],
 			both->name);

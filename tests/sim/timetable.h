@@ -3,9 +3,9 @@
  * With --calendar, the operators define jobs instead of services, run and stop them, and drain
  * nodes. The processes of their units end by themselves.
  *
- * No job may run twice at once, and no run may start twice (invariants.h judges the due times). A
- * run may count as succeeded only if its process has. When the faults are over, each job must
- * succeed.
+ * No job may run twice at once, and no attempt of a run may start twice (invariants.h judges the
+ * due times and the retries). A run may count as succeeded only if its process has. When the faults
+ * are over, each job must succeed.
  */
 #ifndef SIM_TIMETABLE_H
 #define SIM_TIMETABLE_H

@@ -102,6 +102,24 @@ Test(added, the_template_of_a_deployment_has_the_rules_of_its_record)
 	cr_assert_eq(blx__added_check_put(&line, BLX__FORMAT_PROBES, NULL), 0);
 }
 
+Test(added, a_job_has_arguments_and_retries_only_if_all_members_know_them)
+{
+	static const char *const cases[][2] = {{"/:jobs/sum", "{\"retries\":1}"},
+		{"/:jobs/sum", "{\"runs\":[{\"args\":[]}]}"},
+		{"/:services/sum",
+			"{\"job_state\":\"Idle\",\"command\":[\"/a\",\"${BLIXARD_ARGS}\"]}"}};
+	struct blx__txn_line line;
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		line = line_of(cases[i][0], cases[i][1]);
+		cr_assert_eq(
+			blx__added_check_put(&line, BLX__FORMAT_RUN_ARGS - 1, NULL), BLX_EVERSION);
+		cr_assert_eq(blx__added_check_put(&line, BLX__FORMAT_RUN_ARGS, NULL), 0);
+	}
+	line = line_of("/:jobs/sum", "{\"runs\":[{\"number\":1}]}");
+	cr_assert_eq(blx__added_check_put(&line, BLX__FORMAT_RUN_ARGS - 1, NULL), 0);
+}
+
 Test(added, an_added_field_with_its_default_is_written_back, .init = begin, .fini = end)
 {
 	static struct blx__service service;

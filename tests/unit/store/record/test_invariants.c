@@ -248,6 +248,9 @@ Test(invariants, the_steps_of_a_job, .init = begin_job)
 	expect_job_step("stays on its node");
 	stored.runs[1].ending = BLX__RUN_STOPPED;
 	expect_job_step("not taken back");
+	job.runs[1].state = BLX__RUN_STARTING;
+	job.runs[1].retried = 1;
+	expect_job_step("uses up a retry");
 }
 
 Test(invariants, a_due_time_becomes_one_run, .init = begin_job)

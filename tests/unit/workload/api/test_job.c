@@ -160,6 +160,52 @@ Test(job, a_suspended_one_stays_so_and_queues_one_run_at_most)
 	one_wait_for(&one, "/:jobs/sum", "Calendar");
 }
 
+static int run_with(const char *arg, uint64_t *ret_run)
+{
+	return blx_job_run_args(one.client, "sum", (const char *[]){arg, "", NULL}, ONE_LONG_MS,
+		ret_run, &one.error);
+}
+
+Test(job, runs_with_other_arguments_queue_behind_each_other)
+{
+	uint64_t run = 0;
+	char arg[16];
+
+	one_says(&one, define("{'command': ['/bin/a', '${BLIXARD_ARGS}'], 'retries': 2}"), 0, "");
+	cr_assert(shows("'retries':2") && shows("'runs':[]"));
+	one_says(&one, run_with("a b", NULL), 0, "");
+	one_wait_for(&one, "/:jobs/sum", "Starting");
+	cr_assert(shows("'args':['a b','']"));
+	for (unsigned i = 0; i < 16; i++) {
+		(void)snprintf(arg, sizeof arg, "%u", i);
+		one_says(&one, run_with(arg, &run), 0, "");
+		cr_assert_eq(run, i + 2);
+	}
+	one_says(&one, run_with("0", &run), 0, "");
+	cr_assert_eq(run, 2);
+	one_says(&one, run_with("16", NULL), BLX_EBUSY, "16 runs are queued");
+	stop();
+	cr_assert(!shows("'Queued'"));
+}
+
+Test(job, arguments_need_their_word_in_the_command)
+{
+	static char big[1024];
+
+	one_says(&one, run_with("a", NULL), BLX_ENOENT, "no job sum");
+	one_says(&one, define("{'command': ['/bin/a', '-${BLIXARD_ARGS}']}"), BLX_EINVAL, "whole");
+	one_says(&one, define("{'command': ['/a', '${BLIXARD_ARGS}', '${BLIXARD_ARGS}']}"),
+		BLX_EINVAL, "once");
+	one_says(&one, define("{'command': ['${BLIXARD_ARGS}']}"), BLX_EINVAL, "whole");
+	one_says(&one, define("{'retries': 101}"), BLX_EINVAL, "retries");
+	one_says(&one, define("{'command': ['/bin/a'], 'suspended': true}"), 0, "");
+	one_says(&one, run_with("a", NULL), BLX_EINVAL, "takes no arguments");
+	one_says(&one, run_with("\xff", NULL), BLX_EINVAL, "UTF-8");
+	memset(big, 'x', sizeof big - 1);
+	one_says(&one, run_with(big, NULL), BLX_ETOOBIG, "1024 bytes");
+	cr_assert(shows("'runs':[]"));
+}
+
 Test(job, its_service_is_neither_started_nor_removed_alone)
 {
 	one_says(&one, put("/:services/web", "{'wanted': 'Stopped'}"), 0, "");
