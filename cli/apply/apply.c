@@ -177,9 +177,11 @@ static void print_programs(const struct ctx *ctx, const json_t *plan)
 
 	FOREACH_ITEM (program, json_object_get(plan, "programs")) {
 		if (json_is_true(json_object_get(program, "sent"))) {
-			out_printf("%s %s (%.1f MB)\n", is_dry ? "would send" : "sent",
-				status_text(program, "path"),
-				(double)status_integer(program, "bytes") / 1e6);
+			double kb = (double)status_integer(program, "bytes") / 1e3;
+
+			out_printf("%s %s (%.1f %s)\n", is_dry ? "would send" : "sent",
+				status_text(program, "path"), kb < 1e3 ? kb : kb / 1e3,
+				kb < 1e3 ? "kB" : "MB");
 		}
 		if (status_count(program, "nodes") > 0) {
 			out_fill(program, "the program of {services:list} is on {nodes:list}\n");
