@@ -94,6 +94,7 @@ paste_line
 has_voters 1 3 >/dev/null || fail "setup has ended before the cluster had three voters"
 blocks_of yaml | tr -d '\0' | sed "${1:+s/failover.time: 3s/failover.time: $1/}" |
 	host_in 1 sh -c 'cat >/root/site.yaml'
+blocks_of perl | tr -d '\0' | host_in 1 sh -c 'cat >/root/app.pl'
 run_block
 [[ $output == *$'\n'"visit 1 on n"[1-3] ]] || fail "the first visit: $output"
 read -ra with_copy <<<"$(copies 1 2 3)"
