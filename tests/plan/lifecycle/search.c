@@ -44,6 +44,12 @@ static struct {
 	unsigned gap;
 } path[EVENTS_MAX];
 
+/* A row that has lost its conditions would fail an assertion as soon as a program is missing. */
+static enum event events_count(void)
+{
+	return planted != NULL ? EVENT_PROGRAM : EVENT_COUNT;
+}
+
 const struct blx__transition *__real_blx__transition_of(const struct blx__situation *situation);
 const struct blx__transition *__wrap_blx__transition_of(const struct blx__situation *situation);
 
@@ -101,7 +107,7 @@ static bool is_sound(const struct world *world, unsigned count)
 /* NOLINTNEXTLINE(misc-no-recursion): at most EVENTS_MAX deep */
 static bool search(const struct world *from, unsigned count, unsigned depth)
 {
-	for (enum event event = 0; event < EVENT_COUNT; event++) {
+	for (enum event event = 0; event < events_count(); event++) {
 		struct world world = *from;
 
 		if (!world_apply(&world, event)) {
