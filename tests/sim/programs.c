@@ -7,7 +7,9 @@
 
 #include <stdio.h>
 
-#define TICK_NS (50 * SIM_MS)
+#define PROGRAMS ((size_t)SIM_UNITS * SIM_PROGRAMS_OF_UNIT)
+
+#define TICK_NS  (50 * SIM_MS)
 
 /* Of a program that nothing wants. */
 #define GRACE_NS (2 * SIM_S)
@@ -35,9 +37,7 @@ static struct sim_delivery *program_find(struct sim_programs *programs, const ch
 
 static struct sim_delivery *program_at(struct sim_programs *programs, size_t i)
 {
-	return i < SIM_UNITS * SIM_PROGRAMS_OF_UNIT
-		       ? &programs->list[i / SIM_PROGRAMS_OF_UNIT][i % SIM_PROGRAMS_OF_UNIT]
-		       : NULL;
+	return &programs->list[i / SIM_PROGRAMS_OF_UNIT][i % SIM_PROGRAMS_OF_UNIT];
 }
 
 static struct sim_programs *programs_of(const struct sim_unit *unit)
@@ -120,11 +120,10 @@ static void on_tick(struct sim_event *event)
 {
 	struct sim_programs *programs = event->data;
 	struct sim_world *world = programs->member->env.world;
-	struct sim_delivery *program;
 
 	sim_event_after(world, event, TICK_NS);
-	for (size_t i = 0; (program = program_at(programs, i)) != NULL; i++) {
-		step(programs, program, world->now_ns);
+	for (size_t i = 0; i < PROGRAMS; i++) {
+		step(programs, program_at(programs, i), world->now_ns);
 	}
 }
 
@@ -136,7 +135,8 @@ static int on_want(struct blx__program_store *store, const struct blx__program_w
 	struct sim_programs *programs = (struct sim_programs *)store;
 	struct sim_delivery *program;
 
-	for (size_t i = 0; (program = program_at(programs, i)) != NULL; i++) {
+	for (size_t i = 0; i < PROGRAMS; i++) {
+		program = program_at(programs, i);
 		program->is_wanted = false;
 	}
 	for (size_t i = 0; i < count; i++) {
@@ -178,7 +178,8 @@ void sim_programs_on_end(struct sim_programs *programs)
 
 	programs->store.changed = NULL;
 	sim_programs_finish(programs);
-	for (size_t i = 0; (program = program_at(programs, i)) != NULL; i++) {
+	for (size_t i = 0; i < PROGRAMS; i++) {
+		program = program_at(programs, i);
 		program->due_ns = 0;
 		if (program->phase != BLX__PROGRAM_PRESENT) {
 			program->phase = BLX__PROGRAM_UNKNOWN;

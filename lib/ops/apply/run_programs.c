@@ -12,6 +12,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define POLL_MS     100
 #define PROGRESS_MS 2000
@@ -21,9 +22,6 @@
 
 /* A host that has failed to get a program tries again as soon as another one has it. */
 #define RETRY_MS 5000
-
-/* The digits of a checksum by which a report names the program. */
-#define ID_LEN 16
 
 /* The nodes, as far as the client may read them. */
 struct hosts {
@@ -165,14 +163,16 @@ static int hosts_read(struct hosts *hosts, const struct run *run)
 	return rv == BLX_ECANCELED ? blx__error_set(run->error, rv, "canceled") : 0;
 }
 
-/* NULL: the host is fetching the program, or no definition names it yet. */
+/* A row has the first digits of the checksum. NULL: the host is fetching the program, or no
+ * definition names it yet. */
 static json_t *row_of(const json_t *rows, const json_t *program)
 {
 	for (size_t i = 0; i < json_array_size(rows); i++) {
 		json_t *row = json_array_get(rows, i);
+		const char *id = blx__field_string(row, "id");
 
-		if (strncmp(blx__field_string(row, "id"), blx__field_string(program, "sha256"),
-			    ID_LEN) == 0) {
+		if (id[0] != '\0' &&
+			strncmp(id, blx__field_string(program, "sha256"), strlen(id)) == 0) {
 			return row;
 		}
 	}
