@@ -1,6 +1,7 @@
 # The first heartbeats that a member reads after its start may have waited, like any others.
 given web runs on n1 as {}
 when n3 becomes the leader
+when 500 ms pass
 when the replica of group 0 on n2 lags
 when the member of n2 restarts
 when 500 ms pass
