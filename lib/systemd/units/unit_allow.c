@@ -255,8 +255,7 @@ static int installed_allowed(const struct blx__unit_bus *bus, const struct blx__
 	} else if (run->user != NULL && !run->is_check) {
 		return blx__error_set(error, BLX_EPERM,
 			"%s: this host does not allow the user %s for the command %.80s; see user= "
-			"on "
-			"line %zu of %s",
+			"on line %zu of %s",
 			run->unit, run->user, run->program, rule->line, bus->allow->path);
 	} else if (is_system(bus, run->manager)) {
 		memcpy(ret_as->user, user, sizeof user);

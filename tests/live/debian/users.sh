@@ -129,6 +129,28 @@ inside() {
 	expect 0 'in db: runs as app: "nope"' host_in 2 journalctl -t blixard-exec SUBJECT=uid:0
 }
 
+delivered() {
+	local digest
+	echo "-- a delivered program has a user of its own, and a command runs in its directory"
+	mkdir -p "$dir/shared/shop/bin"
+	printf '#!/bin/sh\n[ $# = 0 ] && exec sleep infinity\necho "$(id -un) in $PWD"\n' >"$dir/shared/shop/bin/serve"
+	chmod +x "$dir/shared/shop/bin/serve"
+	host_in 2 sh -c 'printf "%s\n" shop.service "program shop.service" >>/etc/blixard.units'
+	b apply --wait - >/dev/null <<-YAML
+		services:
+		  shop: {on: n2, program: {path: $dir/shared/shop}, command: [./bin/serve], wanted: running}
+	YAML
+	digest=$(b svc status shop -o json | jq -er '.. | .sha256? // empty' | head -n 1)
+	expect 0 "blx-shop ($(host_in 2 id -u blx-shop))" b svc status shop
+	expect 0 "blx-shop in /" x shop -- ./bin/serve where
+	expect 0 "$digest" x shop -- pwd
+	expect 1 "" x shop -- touch bin/other
+	b svc set shop --user root >/dev/null
+	until_true 60 says "lacks the line: program shop.service user=root" b svc can-run shop --node n2
+	expect 1 "does not allow a delivered program as the user root" b svc restart shop --wait
+	expect 0 blx-shop x shop -- id -un
+}
+
 # The helper and systemd are paused, so only the guard's killer is left to end the command.
 fenced() {
 	local client helper init status=0
@@ -155,6 +177,7 @@ refusals
 differences
 consent
 inside
+delivered
 echo "-- a command ends with a client that is killed"
 "$BLIXARD" --socket "$dir/h1/sock" --timeout 60s exec own -- sleep 600 </dev/null &
 pids+=($!)
