@@ -75,6 +75,7 @@ REFINED: dict[str, Json] = {
     "service.secrets": {"additionalProperties": file_entry({}, "from")},
     "service.files": {"additionalProperties": file_entry({"pattern": "^/:files/"}, "from", "template")},
     "service.file_options": {"additionalProperties": {"type": "string"}},
+    "service.reload_signal": string("^((SIG)?(HUP|USR1|USR2))?$"),
     "service.enforce": {"type": ["array", "string", "null"], "items": {"enum": ["cpu", "memory"]}},
     "job.calendar": string(),
     "job.timeout": {"type": ["string", "number", "null"]},

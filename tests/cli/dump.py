@@ -77,6 +77,7 @@ class Maker(random.Random):
                 "env": {name: self.choice(plain) for name in ("NO", "on", "null", "_1")},
                 "secrets": {"1e3": "no", "a.b": "app/007"}, "files": {"true": "/:files/a b"},
                 "file_options": {"true": "owner=0:no,mode=0440", "1e3": self.choice(["mode=600", "owner=010"])},
+                "reload": True, "reload_test": ["/bin/test", self.choice(plain)],
                 "enforce": self.sample(["cpu", "memory"], self.randint(1, 2))}
 
     def network(self, i):

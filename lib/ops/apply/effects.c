@@ -117,8 +117,9 @@ static bool service_needs_restart(
 	struct search *search, const struct subject *subject, const json_t *record)
 {
 	static const char *const inputs[] = {"command", "env", "secrets", "files", "enforce", NULL};
-	bool has_new_file =
-		json_object_get(search->touched[SECTION_SERVICES], subject->name) != NULL;
+	bool reloads = json_is_true(json_object_get(record, "reload"));
+	bool has_new_file = !reloads && json_object_get(search->touched[SECTION_SERVICES],
+						subject->name) != NULL;
 	/* The record of an installed unit without inputs has no digest to compare. */
 	bool has_first_inputs =
 		blx__field_number(record, "started_with") == 0 && subject_changes(subject, inputs);
@@ -136,7 +137,7 @@ static bool service_needs_restart(
 	if (has_new_file || has_first_inputs || is_pending_with(record, subject->fields)) {
 		return true;
 	}
-	if (!has_unreported_input(search, record)) {
+	if (reloads || !has_unreported_input(search, record)) {
 		return false;
 	}
 	subject_mark(search, subject, "outdated");

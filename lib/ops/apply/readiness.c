@@ -5,7 +5,9 @@
 #include "core/base/time.h"
 #include "ops/apply/effects.h"
 #include "ops/apply/misplaced.h"
+#include "ops/apply/sources.h"
 #include "ops/base/json.h"
+#include "ops/base/timeout.h"
 
 #include <stdarg.h>
 
@@ -153,6 +155,39 @@ static void restart_judge(const blx_record *record, struct readiness *readiness)
 	blx_free(text);
 }
 
+/* A service with "reload" must have the secrets and files of the store. */
+static struct readiness reload_judge(struct readiness_pass *pass, const blx_record *record)
+{
+	struct sources sources = {.client = pass->verdicts.client,
+		.timeout_ms = blx__timeout_left(pass->deadline_ms)};
+	int64_t digest = 0;
+	char *text = NULL;
+	json_t *service;
+	int rv;
+
+	if (blx_record_integer(record, "reload") != 1) {
+		return READY;
+	}
+	service =
+		blx_record_json(record, NULL, &text, NULL) == 0 ? json_loads(text, 0, NULL) : NULL;
+	rv = service != NULL ? blx__sources_digest_read(&sources, service, &digest) : BLX_ENOMEM;
+	blx__sources_finish(&sources);
+	json_decref(service);
+	blx_free(text);
+	if (rv != 0) {
+		return blx__unready(
+			PATIENCE_ALL, "its secrets and files cannot be read: %s", blx_strerror(rv));
+	}
+	if (digest == 0 || digest == blx_record_integer(record, "inputs_digest")) {
+		return READY;
+	}
+	/* The failure may be that of an earlier try with the same contents. */
+	return digest == blx_record_integer(record, "reload_failed")
+		       ? blx__unready(PATIENCE_SHORT, "it has its previous files: %s",
+				 blx_record_text(record, "reload_error"))
+		       : blx__unready(PATIENCE_ALL, "it has yet to reload its secrets and files");
+}
+
 /* The host reports a changed file a moment after the commit, and a finished restart likewise. */
 static struct readiness start_judge(
 	struct readiness_pass *pass, const json_t *awaited, const blx_record *record)
@@ -193,6 +228,10 @@ static struct readiness start_judge(
 			restart_judge(record, &readiness);
 		}
 		readiness.needs_restart = true;
+		return readiness;
+	}
+	readiness = reload_judge(pass, record);
+	if (!readiness.is_ready) {
 		return readiness;
 	}
 	readiness = place_judge(pass, blx__field_string(awaited, "name"), record);

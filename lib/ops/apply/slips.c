@@ -370,11 +370,29 @@ static bool has_auto_port(const struct node *definition)
 	return has;
 }
 
+static bool has_mapping(const struct node *sources)
+{
+	bool has = false;
+
+	for (size_t i = 1; sources != NULL && i < sources->count; i += 2) {
+		has = has || sources->items[i]->kind == NODE_MAP;
+	}
+	return has;
+}
+
+static bool has_files_dir(const struct node *definition)
+{
+	return field_of(definition, "reload") != NULL ||
+	       field_of(definition, "file_options") != NULL ||
+	       has_mapping(field_of(definition, "files")) ||
+	       has_mapping(field_of(definition, "secrets"));
+}
+
 void blx__slips_warn(struct syntax *syntax, const struct section *section, const json_t *shape,
 	const struct node *name, const struct node *definition)
 {
-	const struct search search = {
-		syntax, section, shape, name->text, has_auto_port(definition)};
+	const struct search search = {syntax, section, shape, name->text, has_auto_port(definition),
+		has_files_dir(definition)};
 	const struct node *command = field_of(definition, "command");
 	const struct node *env = field_of(definition, "env");
 	const struct node *check = field_of(definition, "check");

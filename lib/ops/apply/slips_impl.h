@@ -12,6 +12,7 @@ struct search {
 	const json_t *shape;
 	const char *name;
 	bool has_auto_port; /* so its host replaces ${BLIXARD_PORT_NAME} */
+	bool has_files_dir; /* and ${BLIXARD_FILES} */
 };
 
 __attribute__((format(printf, 3, 4))) void blx__slip_warn(

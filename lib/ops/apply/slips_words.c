@@ -7,9 +7,10 @@
 
 #include <string.h>
 
-#define CAPITALS       "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-#define PORT_REFERENCE "${BLIXARD_PORT_"
-#define BLANKS         " \t\n"
+#define CAPITALS        "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define PORT_REFERENCE  "${BLIXARD_PORT_"
+#define FILES_REFERENCE "${BLIXARD_FILES}"
+#define BLANKS          " \t\n"
 
 static bool is_one_of(const char *word, const char *const *words)
 {
@@ -55,6 +56,9 @@ static bool is_port(const char *variable)
 
 static bool is_replaced(const struct search *search, const char *variable)
 {
+	if (strncmp(variable, FILES_REFERENCE, strlen(FILES_REFERENCE)) == 0) {
+		return search->has_files_dir;
+	}
 	return is_port(variable) ? search->has_auto_port
 				 : strcmp(search->section->name, "jobs") == 0 &&
 					   strcmp(variable, JOB_ARGS_WORD) == 0;

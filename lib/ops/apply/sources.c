@@ -87,22 +87,28 @@ static int add_all(struct sources *sources, json_t *dict, struct blx__source_dig
 	return rv;
 }
 
-int blx__sources_have_changed(struct sources *sources, const json_t *service, bool *ret_have)
+int blx__sources_digest_read(struct sources *sources, const json_t *service, int64_t *ret_digest)
 {
-	int64_t started = json_integer_value(json_object_get(service, "inputs_digest"));
 	struct blx__source_digest now = {0};
-	int rv = sources->client != NULL && started != 0
+	int rv = sources->client != NULL
 			 ? add_all(sources, json_object_get(service, "secrets"), &now, add_secret)
 			 : BLX_ENOENT;
 
 	if (rv == 0) {
 		rv = add_all(sources, json_object_get(service, "files"), &now, add_file);
 	}
-	if (rv != 0 && rv != BLX_ENOENT) {
-		return rv;
-	}
-	*ret_have = rv == 0 && blx__source_digest_value(&now) != started;
-	return 0;
+	*ret_digest = rv == 0 ? blx__source_digest_value(&now) : 0;
+	return rv == BLX_ENOENT ? 0 : rv;
+}
+
+int blx__sources_have_changed(struct sources *sources, const json_t *service, bool *ret_have)
+{
+	int64_t started = json_integer_value(json_object_get(service, "inputs_digest"));
+	int64_t now = 0;
+	int rv = started != 0 ? blx__sources_digest_read(sources, service, &now) : 0;
+
+	*ret_have = now != 0 && now != started;
+	return rv;
 }
 
 void blx__sources_finish(struct sources *sources)

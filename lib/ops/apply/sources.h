@@ -16,6 +16,10 @@ struct sources {
 	json_t *secrets; /* owned; the records that were read, by name; NULL: none yet */
 };
 
+/* Finds what inputs_digest of the service would be after a start. 0: a source is missing, or the
+ * client may not read it. */
+int blx__sources_digest_read(struct sources *sources, const json_t *service, int64_t *ret_digest);
+
 /* Sets *ret_have to false if a source is missing, or the client may not read it. */
 int blx__sources_have_changed(struct sources *sources, const json_t *service, bool *ret_have);
 

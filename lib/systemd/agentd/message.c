@@ -373,7 +373,8 @@ static bool is_verb_valid(const struct blx__agentd_call *call, uint8_t flags)
 	case BLX__UNIT_PREPARE:
 		return (flags & CALL_SETUP) != 0 && call->setup.exclusive;
 	case BLX__UNIT_UPDATE:
-		return flags == (CALL_SETUP | CALL_INPUTS) && call->setup.argv == NULL;
+		return flags == (CALL_SETUP | CALL_INPUTS) &&
+		       (call->setup.argv == NULL || call->setup.stop_timeout_ms != 0);
 	case BLX__UNIT_CHECK: /* without a limit, its program could run for ever */
 		return (flags & ~CALL_INPUTS) == CALL_SETUP && call->setup.argv != NULL &&
 		       call->setup.stop_timeout_ms != 0;

@@ -310,6 +310,7 @@ static void search_address(struct search *search, const json_t *record)
 static void search_commands(struct search *search, const json_t *record, const json_t *command)
 {
 	const json_t *probe = json_object_get(json_object_get(record, "check"), "command");
+	const json_t *test = json_object_get(record, "reload_test");
 	const char *deployment = string_of(json_object_get(record, "copy_of"));
 	const char *user = string_of(json_object_get(record, "user"));
 	const json_t *program = json_object_get(record, "program");
@@ -327,6 +328,8 @@ static void search_commands(struct search *search, const json_t *record, const j
 	}
 	search_name(search, BLX__ALLOW_COMMAND, string_of(json_array_get(command, 0)));
 	family_set(&search->value, string_of(json_array_get(probe, 0)), 0);
+	search_need(search, &(struct need){BLX__ALLOW_COMMAND, &search->value, "", true});
+	family_set(&search->value, string_of(json_array_get(test, 0)), 0);
 	search_need(search, &(struct need){BLX__ALLOW_COMMAND, &search->value, "", true});
 }
 

@@ -22,7 +22,8 @@
 #define DRAFTS_DIR ".drafts" /* no unit or manager has such a name */
 
 /* No file of a unit has such a name. */
-#define SUM_FILE ".sum"
+#define SUM_FILE   ".sum"
+#define TRIAL_FILE ".trial"
 
 /* Of all files. A template may name a secret many times. */
 #define BYTES_MAX (2 * BLX__DELIVERY_SOURCES_BYTES_MAX)
@@ -280,8 +281,41 @@ int blx__files_dir_swap(const struct blx__files_dir *dir, blx_error *error)
 		       : fail_write(dir->path, errno, error);
 }
 
+/* The mark moves with the files, so it is in place exactly while they are. */
+int blx__files_dir_try(const struct blx__files_dir *dir, blx_error *error)
+{
+	char mark[sizeof dir->draft + sizeof "/" TRIAL_FILE];
+	int fd;
+
+	(void)snprintf(mark, sizeof mark, "%s/" TRIAL_FILE, dir->draft);
+	fd = blx__fd_open(mark, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (fd < 0) {
+		return fail_write(dir->path, errno, error);
+	}
+	(void)close(fd);
+	return blx__files_dir_swap(dir, error);
+}
+
 void blx__files_dir_settle(const struct blx__files_dir *dir)
 {
+	char mark[sizeof dir->path + sizeof "/" TRIAL_FILE];
+
+	(void)snprintf(mark, sizeof mark, "%s/" TRIAL_FILE, dir->path);
+	(void)unlink(mark);
+	remove_dir(dir->draft);
+}
+
+/* The unit may have read some of the files on trial. Without the sum, the next update reloads. */
+void blx__files_dir_restore(const struct blx__files_dir *dir)
+{
+	char path[sizeof dir->path + sizeof "/" TRIAL_FILE];
+
+	(void)snprintf(path, sizeof path, "%s/" TRIAL_FILE, dir->path);
+	if (access(path, F_OK) == 0) {
+		(void)snprintf(path, sizeof path, "%s/" SUM_FILE, dir->draft);
+		(void)unlink(path);
+		(void)blx__files_dir_swap(dir, NULL);
+	}
 	remove_dir(dir->draft);
 }
 

@@ -44,8 +44,14 @@ int blx__files_dir_draft(const struct blx__files_dir *dir, const struct blx__del
 /* Puts the draft in place. The previous files become the draft. */
 int blx__files_dir_swap(const struct blx__files_dir *dir, blx_error *error);
 
+/* Likewise, but on trial. One of the next two functions ends the trial, also in another process. */
+int blx__files_dir_try(const struct blx__files_dir *dir, blx_error *error);
+
 /* Keeps the files that are in place, and removes the draft. */
 void blx__files_dir_settle(const struct blx__files_dir *dir);
+
+/* Puts the previous files back if others are on trial, and removes the draft. */
+void blx__files_dir_restore(const struct blx__files_dir *dir);
 
 void blx__files_dir_remove(const struct blx__files_dir *dir);
 

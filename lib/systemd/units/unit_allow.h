@@ -33,7 +33,8 @@ static inline struct blx__unit_run blx__unit_run_of_call(const struct blx__unit_
 	const struct blx__unit_setup *setup = call->setup;
 
 	return (struct blx__unit_run){call->manager, call->unit, setup->argv[0], setup->user,
-		setup->program_sha256 != NULL, call->verb == BLX__UNIT_CHECK};
+		setup->program_sha256 != NULL,
+		call->verb == BLX__UNIT_CHECK || call->verb == BLX__UNIT_UPDATE};
 }
 
 /* Checks the unit as blx__unit_allowed() does, and the command. Always sets *ret_as. */

@@ -7,6 +7,7 @@
 #include "systemd/units/unit_account.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_inputs.h"
+#include "systemd/units/unit_update.h"
 
 #include <string.h>
 
@@ -101,6 +102,10 @@ void blx__doing_job_ended(struct blx__doing *doing, const char *result)
 	}
 	if (doing->step == STEP_RAISE || doing->step == STEP_LOWER) {
 		blx__doing_part_ended(doing, result);
+		return;
+	}
+	if (doing->call->verb == BLX__UNIT_UPDATE) {
+		blx__doing_update_ended(doing, result);
 		return;
 	}
 	if (doing->call->verb == BLX__UNIT_CHECK) {

@@ -87,6 +87,9 @@ void blx__doing_files_drop(struct blx__doing *doing)
 	struct blx__doing_files *files = doing->files;
 
 	doing->files = NULL;
+	if (files != NULL && doing->call->verb == BLX__UNIT_UPDATE) {
+		blx__files_dir_restore(&files->dir);
+	}
 	if (files != NULL && files->is_searching) {
 		files->doing = NULL;
 	} else if (files != NULL) {
@@ -173,6 +176,8 @@ static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 	}
 	(void)snprintf(doing->files->user, sizeof doing->files->user, "%.*s",
 		BLX__USER_NAME_SIZE - 1, read->facts.exec.user);
+	doing->files->main_pid = status->main_pid;
+	doing->files->up_us = read->facts.up_from;
 	search_begin(doing, read->facts.exec.is_user_dynamic);
 }
 

@@ -2,6 +2,7 @@
 #include "core/base/assert.h"
 #include "core/os/fd.h"
 #include "store/record/service/run_user.h"
+#include "store/record/input/file_options.h"
 #include "systemd/units/guard/limit.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/guard/note.h"
@@ -12,6 +13,7 @@
 #include "systemd/units/unit_account.h"
 #include "systemd/units/unit_command.h"
 #include "systemd/units/unit_inputs.h"
+#include "systemd/units/unit_update.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -512,8 +514,19 @@ static bool is_temporary(const char *path)
 				       strncmp(path, "/var/tmp/", strlen("/var/tmp/")) == 0);
 }
 
-sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bus *bus,
-	const struct blx__unit_setup *setup, const char *user, int stdin_fd)
+static int add_draft(sd_bus_message *m, const struct blx__files_dir *dir)
+{
+	char variable[sizeof BLX__FILES_VARIABLE "=" + sizeof dir->path];
+
+	(void)snprintf(variable, sizeof variable, BLX__FILES_VARIABLE "=%s", dir->path);
+	return sd_bus_message_append(m, "(sv)(sv)", "BindReadOnlyPaths", "a(ssbt)", 1, dir->draft,
+		dir->path, 0, (uint64_t)0, "Environment", "as", 1, variable);
+}
+
+/* tested may be NULL. */
+static sd_bus_message *check_message(struct blx__unit_manager *manager, sd_bus *bus,
+	const struct blx__unit_setup *setup, const char *user, int stdin_fd,
+	const struct blx__files_dir *tested)
 {
 	bool is_dynamic = user[0] == '\0' && strcmp(manager_name(manager), "system") == 0;
 	const char *launcher = manager->owner->guard_command;
@@ -538,6 +551,9 @@ sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bu
 		    : sd_bus_message_append(m, "(sv)(sv)(sv)(sv)(sv)", "StandardOutput", "s",
 			      "null", "StandardError", "s", errors, "SyslogIdentifier", "s", tag,
 			      "SyslogLevel", "i", LOG_NOTICE, "LogLevelMax", "i", LOG_NOTICE);
+	if (rv >= 0 && tested != NULL) {
+		rv = add_draft(m, tested);
+	}
 	if (rv >= 0 && stdin_fd >= 0) {
 		rv = sd_bus_message_append(m, "(sv)", "StandardInputFileDescriptor", "h", stdin_fd);
 	}
@@ -571,4 +587,16 @@ sd_bus_message *blx__unit_account_message(
 			      "TimeoutStartUSec", "t", (uint64_t)60000000, "SyslogIdentifier", "s",
 			      BLX__ACCOUNT_TAG);
 	return end(m, rv);
+}
+
+sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bus *bus,
+	const struct blx__unit_setup *setup, const char *user, int stdin_fd)
+{
+	return check_message(manager, bus, setup, user, stdin_fd, NULL);
+}
+
+sd_bus_message *blx__unit_test_message(struct blx__unit_manager *manager, sd_bus *bus,
+	const struct blx__unit_setup *setup, const char *user, const struct blx__files_dir *dir)
+{
+	return check_message(manager, bus, setup, user, -1, dir);
 }

@@ -17,6 +17,11 @@ struct blx__doing_files {
 	char user[BLX__USER_NAME_SIZE]; /* of the unit; empty: root, or the manager's */
 	void (*next)(struct blx__doing *doing);
 
+	/* Of an update. */
+	uint32_t main_pid;
+	uint64_t up_us; /* when the unit became active */
+	bool is_testing;
+
 	/* The worker's, while is_searching. Each input with options has an item. */
 	struct blx__work work;
 	bool is_searching;
@@ -35,7 +40,8 @@ struct blx__doing_files {
  * users can hang, so a worker reads it. Fails the operation if an owner does not exist. */
 void blx__doing_find_owners(struct blx__doing *doing, void (*next)(struct blx__doing *doing));
 
-/* Ends that search, and frees doing->files. */
+/* Ends that search, and frees doing->files. Files that are on trial are replaced by the previous
+ * ones. */
 void blx__doing_files_drop(struct blx__doing *doing);
 
 /* ---- unit_deliver.c ---- */
@@ -47,5 +53,13 @@ int blx__doing_check_delivery(const struct blx__doing *doing, blx_error *error);
 
 /* The only step of BLX__UNIT_UPDATE. */
 void blx__doing_update(struct blx__doing *doing);
+/* The job of its test or of its reload has ended. */
+void blx__doing_update_ended(struct blx__doing *doing, const char *result);
+
+/* ---- unit_setup.c ---- */
+
+/* Like blx__unit_check_message(), for a program that finds the draft in place of the directory. */
+sd_bus_message *blx__unit_test_message(struct blx__unit_manager *manager, sd_bus *bus,
+	const struct blx__unit_setup *setup, const char *user, const struct blx__files_dir *dir);
 
 #endif

@@ -11,6 +11,7 @@
 #include "core/base/time.h"
 #include "store/kv/json.h"
 #include "store/record/deployment/copy.h"
+#include "store/record/deployment/serial.h"
 #include "store/record/table/value.h"
 #include "workload/api/deployment_inputs.h"
 #include "workload/api/deployment_vip.h"
@@ -299,7 +300,7 @@ static bool has_fields_of(const struct blx__version *version, const struct blx__
 
 	json_object_foreach(other->template, field, value)
 	{
-		if (strcmp(field, BLX__TEMPLATE_RESTART) != 0 &&
+		if (!blx__template_field_is_serial(field) &&
 			!json_equal(value, json_object_get(version->template, field))) {
 			return false;
 		}
@@ -381,7 +382,7 @@ static json_t *version_json(const struct blx__version *version)
 	json_t *template = json_copy(version->template);
 	char time[BLX__TIME_SIZE];
 
-	(void)json_object_del(template, BLX__TEMPLATE_RESTART);
+	blx__template_drop_serials(template);
 	blx__time_format(version->created_at, time);
 	return json_pack("{s:I, s:s, s:s, s:I, s:s, s:s, s:o, s:o}", "version",
 		(json_int_t)version->version, "state", blx__version_states[version->state], "cause",

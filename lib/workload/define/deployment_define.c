@@ -5,6 +5,7 @@
 #include "client/kit/change.h"
 #include "core/base/mem.h"
 #include "store/record/service/port_variables.h"
+#include "store/record/deployment/serial.h"
 #include "store/record/table/defined.h"
 
 #include <string.h>
@@ -25,7 +26,7 @@ json_t *blx__deployment_definition(
 		json_decref(definition);
 		return NULL;
 	}
-	(void)json_object_del(definition, BLX__TEMPLATE_RESTART);
+	blx__template_drop_serials(definition);
 	return definition;
 }
 
@@ -126,10 +127,11 @@ int blx__deployment_plan(
 /* Omits defaults, so that equal definitions have one digest. NULL: out of memory. */
 static json_t *template_of(int kind, const void *record, const json_t *previous)
 {
-	json_t *restart = json_object_get(previous, BLX__TEMPLATE_RESTART);
 	json_t *template = kind == BLX_RECORD_VM ? json_pack("{s:b}", "vm", 1) : json_object();
 	json_t *all = blx__record_write(blx__record_of(kind), record, NULL);
 	int rv = all == NULL || template == NULL;
+	const char *name;
+	json_t *serial;
 
 	BLX__DEFINED_FOREACH (field, blx__record_of(kind)) {
 		json_t *value = json_object_get(all, field->name);
@@ -137,8 +139,12 @@ static json_t *template_of(int kind, const void *record, const json_t *previous)
 		rv |= value != NULL ? json_object_set(template, field->name, value) : 0;
 	}
 	json_decref(all);
-	if (rv != 0 || (restart != NULL &&
-			       json_object_set(template, BLX__TEMPLATE_RESTART, restart) != 0)) {
+	json_object_foreach((json_t *)(uintptr_t)previous, name, serial)
+	{
+		rv |= blx__template_field_is_serial(name) ? json_object_set(template, name, serial)
+							  : 0;
+	}
+	if (rv != 0) {
 		json_decref(template);
 		return NULL;
 	}

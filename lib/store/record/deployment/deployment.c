@@ -7,6 +7,7 @@
 #include "store/kv/path.h"
 #include "store/kv/slots.h"
 #include "store/record/deployment/copy.h"
+#include "store/record/deployment/serial.h"
 #include "store/record/service/address.h"
 #include "store/record/service/definition.h"
 #include "store/record/service/driver_name.h"
@@ -128,21 +129,27 @@ static int read_known(
 	return rv;
 }
 
-/* Returns what the copies get of a template, so that another address replaces none of them. NULL:
- * out of memory. */
-static char *text_for_copies(json_t *template)
+/* Returns what the copies get of a template, so that another address replaces none of them. The
+ * field "without" is left out too, and may be NULL. NULL: out of memory. */
+static char *text_for_copies(json_t *template, const char *without)
 {
-	bool has_address = json_object_get(template, "address") != NULL;
-	json_t *rest = has_address ? json_copy(template) : json_incref(template);
+	bool is_cut = without != NULL || json_object_get(template, "address") != NULL;
+	json_t *rest = is_cut ? json_copy(template) : json_incref(template);
 	char *text = NULL;
 
 	/* json_copy() omits a field for which it has no memory. */
 	if (json_object_size(rest) == json_object_size(template) && rest != NULL) {
 		(void)json_object_del(rest, "address");
+		(void)json_object_del(rest, without);
 		text = blx__json_text(rest, JSON_COMPACT | JSON_SORT_KEYS);
 	}
 	json_decref(rest);
 	return text;
+}
+
+static int64_t digest_of(const char *text)
+{
+	return (int64_t)(blx__shard_hash(text, strlen(text)) >> 12) | 1;
 }
 
 static int read_version(json_t *json, struct blx__version *to, blx_error *error)
@@ -159,7 +166,7 @@ static int read_version(json_t *json, struct blx__version *to, blx_error *error)
 			"a version: it needs a number as \"version\", and an object as "
 			"\"template\"");
 	}
-	text = text_for_copies(template);
+	text = text_for_copies(template, NULL);
 	if (text == NULL) {
 		return no_memory(error);
 	}
@@ -169,7 +176,7 @@ static int read_version(json_t *json, struct blx__version *to, blx_error *error)
 	}
 	to->json = json;
 	to->template = template;
-	to->digest = (int64_t)(blx__shard_hash(text, strlen(text)) >> 12) | 1;
+	to->digest = digest_of(text);
 	return 0;
 }
 
@@ -366,6 +373,15 @@ int blx__deployment_template(const char *name, const struct blx__version *versio
 	}
 	(void)snprintf(to->copy_of, sizeof to->copy_of, "%s", name);
 	to->copy_digest = version->digest;
+	if (to->reload) {
+		BLX__CLEANUP_FREE char *text =
+			text_for_copies(version->template, BLX__TEMPLATE_RELOADED);
+
+		if (text == NULL) {
+			return no_memory(error);
+		}
+		to->copy_base = digest_of(text);
+	}
 	if (to->group[0] == '\0') {
 		memcpy(to->group, to->copy_of, sizeof to->group);
 	}

@@ -15,6 +15,9 @@
 /* A bit of an input's kind. An earlier blixard-agentd refuses it. */
 #define HAS_OPTIONS 0x80U
 
+/* Likewise for the second of these. The name of the signal then follows the limits. */
+enum flags { IS_RESTART_PENDING = 1, HAS_RELOAD = 2, FLAGS = 3 };
+
 static const char *dict_of(const struct blx__service *service, enum blx__input_kind kind)
 {
 	return kind == BLX__INPUT_ENV      ? service->env
@@ -100,10 +103,17 @@ static void encode_ports(struct blx__buf *buf, const struct blx__service *servic
 void blx__delivery_encode_head(
 	struct blx__buf *buf, const struct blx__service *service, const char *problem)
 {
+	const char *reload = blx__service_reload(service);
+
 	encode_string(buf, problem);
-	blx__put_u8(buf, blx__service_is_restart_pending(service));
+	blx__put_u8(
+		buf, (uint8_t)((blx__service_is_restart_pending(service) ? IS_RESTART_PENDING : 0) |
+			       (reload != NULL ? HAS_RELOAD : 0)));
 	blx__put_u64(buf, (uint64_t)blx__service_limit(service, "cpu"));
 	blx__put_u64(buf, (uint64_t)blx__service_limit(service, "memory"));
+	if (reload != NULL) {
+		encode_string(buf, reload);
+	}
 }
 
 void blx__delivery_encode_inputs(
@@ -213,11 +223,16 @@ int blx__delivery_decode(const void *data, size_t len, struct blx__delivery *ret
 	struct blx__reader reader = blx__reader_of(data, len);
 	struct blx__delivery delivery = {.problem = decode_string(&reader, BLX_ERROR_MESSAGE_SIZE)};
 	size_t counts[BLX__INPUT_FILE + 1] = {0};
+	uint8_t flags = blx__get_flags(&reader, FLAGS);
 	struct blx__input input;
 
-	delivery.is_restart_pending = blx__get_bool(&reader);
+	delivery.is_restart_pending = (flags & IS_RESTART_PENDING) != 0;
 	delivery.cpu = blx__get_u64(&reader);
 	delivery.memory = blx__get_u64(&reader);
+	if ((flags & HAS_RELOAD) != 0) {
+		delivery.reload = decode_string(&reader, BLX_NAME_SIZE);
+		reader.failed = reader.failed || !blx__rule_reload_signal.ok(delivery.reload);
+	}
 	delivery.inputs = reader;
 	while (blx__delivery_next(&reader, &input)) {
 		if (input.kind < BLX__INPUT_ENV || input.kind > BLX__INPUT_FILE ||

@@ -133,7 +133,7 @@ int blx__delivery_render(const void *delivery, size_t len, const struct blx__ren
 		return blx__error_set(error, BLX_EINVAL, "the inputs of the service are malformed");
 	}
 	inputs = decoded.inputs;
-	blx__buf_append(to, delivery, len - blx__reader_left(&inputs));
+	blx__delivery_encode_head(to, opts->service, decoded.problem);
 	while (rv == 0 && blx__buf_ok(to) && blx__delivery_next(&inputs, &input)) {
 		filling.form = form_of(&input);
 		if (filling.form.is_template) {

@@ -13,7 +13,7 @@
 #include "store/record/input/delivery.h"
 
 struct blx__render_opts {
-	const struct blx__service *service; /* for its ports */
+	const struct blx__service *service; /* for its ports, its limits and its signal */
 	/* As in a template. NULL: no range has endpoints. */
 	int (*resolve)(void *data, const char *name, const char *port_name,
 		struct blx__template_range *range, blx_error *error);

@@ -299,7 +299,8 @@ int blx__field_read(const struct blx__record *record, const struct blx__field *f
 static int try_added(const struct read *read, const json_t *json)
 {
 	const struct blx__field *field = read->field;
-	size_t size = field->size * (field->count_at != 0 ? (size_t)field->max : 1);
+	bool has_items = field->count_at != 0 && field->type != BLX__FIELD_WORDS;
+	size_t size = field->size * (has_items ? (size_t)field->max : 1);
 	struct blx__check scratch; /* the largest other added field */
 	size_t count;
 

@@ -269,6 +269,14 @@ static const struct blx__field service_fields[] = {
 		.example = "{NAME: 'owner=app,mode=0440'}",
 		DEFINED("For names of secrets and files, the options that their mappings stand "
 			"for.")},
+	{BOOL(SERVICE, reload), ADDED(BLX__FORMAT_FILE_OPTIONS), .is_not_of_job = true,
+		DEFINED("Changed secrets and files reach it without a restart.")},
+	{RULED(SERVICE, reload_signal, &blx__rule_reload_signal), ADDED(BLX__FORMAT_FILE_OPTIONS),
+		.is_not_of_job = true,
+		DEFINED("HUP, USR1 or USR2. Default: HUP for a command, else ExecReload= of the "
+			"unit.")},
+	{WORDS(SERVICE, reload_test), ADDED(BLX__FORMAT_FILE_OPTIONS), .is_not_of_job = true,
+		DEFINED("A program that must exit with 0 for the new files, and its arguments.")},
 	{TEXTS(SERVICE, enforce), ADDED(BLX__FORMAT_INPUTS), HARMLESS,
 		DEFINED("The reserved resources that systemd limits the unit to.")},
 	{COUNTER(SERVICE, inputs_digest), ADDED(BLX__FORMAT_INPUTS), HARMLESS},
@@ -323,6 +331,7 @@ static const struct blx__field service_fields[] = {
 	{COUNTER(SERVICE, receiver_epoch), HARMLESS},
 	{TEXT(SERVICE, copy_of), ADDED(BLX__FORMAT_DEPLOYMENTS), HARMLESS},
 	{COUNTER(SERVICE, copy_digest), ADDED(BLX__FORMAT_DEPLOYMENTS), HARMLESS},
+	{COUNTER(SERVICE, copy_base), ADDED(BLX__FORMAT_FILE_OPTIONS), HARMLESS},
 	{BOOL(SERVICE, withdrawn), ADDED(BLX__FORMAT_DEPLOYMENTS), HARMLESS},
 	{ENUM(SERVICE, job_state, job_states), ADDED_ORDER(BLX__FORMAT_JOBS), HARMLESS},
 	{INTEGER(SERVICE, job_exit, 0, 255), ADDED(BLX__FORMAT_JOBS), HARMLESS},

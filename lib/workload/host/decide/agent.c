@@ -55,8 +55,10 @@ static uint64_t digest_to_note(const struct blx__service *service)
 	if (!service->shared) {
 		return 0;
 	}
-	return blx__service_is_copy(service) ? (uint64_t)service->copy_digest
-					     : blx__assigned_ports_digest(service);
+	return blx__service_is_copy(service)
+		       ? (uint64_t)(service->copy_base != 0 ? service->copy_base
+							    : service->copy_digest)
+		       : blx__assigned_ports_digest(service);
 }
 
 void blx__agent_wish_of(const struct blx__service *service, struct blx__host_id host,

@@ -25,12 +25,18 @@ static bool takes_files(enum blx__unit_phase phase)
 	       phase == BLX__UNIT_IS_UNHEALTHY;
 }
 
-enum blx__reload_action blx__reload_decide(
-	const struct blx__reload *state, const struct blx__reload_view *view)
+enum blx__reload_action blx__reload_poll(
+	struct blx__reload *state, const struct blx__reload_view *view)
 {
+	if (view->change != state->failed_change) {
+		state->failed_change = 0;
+	}
 	if (state->sent != BLX__RELOAD_WAIT || view->now_ns < state->next_ns ||
 		!takes_files(view->phase) || !view->is_wanted || !view->is_current) {
 		return BLX__RELOAD_WAIT;
+	}
+	if (view->change != state->failed_change) {
+		return BLX__RELOAD_CHANGE;
 	}
 	if (view->facts == 0 || view->facts == state->facts ||
 		(view->facts == state->failed_facts && view->now_ns < state->retry_ns)) {
@@ -46,6 +52,7 @@ void blx__reload_begin(struct blx__reload *state, enum blx__reload_action action
 
 	state->sent = action;
 	state->sent_facts = view->facts;
+	state->sent_change = action == BLX__RELOAD_CHANGE ? view->change : 0;
 	state->facts = 0; /* only a success tells which files the unit has read */
 	state->next_ns = view->now_ns + APART_NS;
 }
@@ -74,6 +81,10 @@ enum blx__reload_outcome blx__reload_end(struct blx__reload *state, int code, ui
 		state->failed_facts = 0;
 		state->failures = 0;
 		return BLX__RELOAD_TAKEN;
+	}
+	if (state->sent_change != 0) {
+		state->failed_change = state->sent_change;
+		return BLX__RELOAD_FAILED;
 	}
 	state->failed_facts = state->sent_facts;
 	state->retry_ns = now_ns + (RETRY_NS << state->failures);

@@ -5,7 +5,8 @@
  *
  * The files follow from the unit's sources, which are its secrets and files as the store had them,
  * and from facts, which are the endpoints and ports that its templates name. A refresh makes the
- * files again from the sources that the unit has.
+ * files again from the sources that the unit has. A change makes them from those of the store.
+ * After a failed change the unit keeps its sources, and refreshes go on.
  */
 #ifndef BLX_HOST_DECIDE_RELOAD_H
 #define BLX_HOST_DECIDE_RELOAD_H
@@ -15,7 +16,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum blx__reload_action { BLX__RELOAD_WAIT, BLX__RELOAD_REFRESH };
+enum blx__reload_action { BLX__RELOAD_WAIT, BLX__RELOAD_REFRESH, BLX__RELOAD_CHANGE };
 
 enum blx__reload_outcome {
 	BLX__RELOAD_TAKEN,
@@ -30,15 +31,18 @@ struct blx__reload_view {
 	bool is_wanted;  /* the unit is to run on as it is, and is not in maintenance */
 	bool is_current; /* the replica is */
 	uint64_t facts;  /* 0: they are not known, or the unit's sources are not */
+	uint64_t change; /* of other sources that the unit is to reload; 0: there are none */
 };
 
 /* Zeroed: it is not known which files the unit has. */
 struct blx__reload {
 	enum blx__reload_action sent; /* in flight */
 	uint64_t sent_facts;
-	uint64_t facts;        /* in the unit's files; 0: unknown */
-	uint64_t failed_facts; /* of the last refresh, if it has failed; else 0 */
-	unsigned failures;     /* of refreshes, in a row */
+	uint64_t sent_change;
+	uint64_t facts;         /* in the unit's files; 0: unknown */
+	uint64_t failed_facts;  /* of the last refresh, if it has failed; else 0 */
+	unsigned failures;      /* of refreshes, in a row */
+	uint64_t failed_change; /* is not tried again; 0: none, or it is no longer asked for */
 
 	/* Times of the monotonic clock. */
 	uint64_t next_ns;  /* the earliest next action */
@@ -46,8 +50,8 @@ struct blx__reload {
 	uint64_t busy_ns;  /* since when the unit has been busy; 0: it has not */
 };
 
-enum blx__reload_action blx__reload_decide(
-	const struct blx__reload *state, const struct blx__reload_view *view);
+enum blx__reload_action blx__reload_poll(
+	struct blx__reload *state, const struct blx__reload_view *view);
 
 /* Call when the action begins, and with its result. */
 void blx__reload_begin(struct blx__reload *state, enum blx__reload_action action,

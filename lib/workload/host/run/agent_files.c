@@ -2,18 +2,22 @@
 #include "workload/host/run/agent_files.h"
 
 #include "core/base/assert.h"
+#include "core/base/crc32c.h"
 #include "core/base/log_event.h"
 #include "core/base/mem.h"
 #include "store/record/input/delivery_parts.h"
 #include "store/record/input/file_options.h"
 #include "store/record/service/definition.h"
 #include "store/record/service/ports.h"
+#include "store/record/table/words.h"
 #include "workload/host/decide/reload.h"
+#include "workload/host/run/agent_inputs.h"
 #include "workload/host/run/agent_ranges.h"
 
 #include <stdio.h>
 
 #define UPDATE_TIMEOUT_MS 120000
+#define TEST_TIMEOUT_MS   10000
 
 #define LOST_SOURCES                                                                               \
 	"its templates are not kept current, because its definition, a secret or a file has "      \
@@ -39,24 +43,31 @@ struct update {
 	struct blx__unit_call unit;
 	struct blx__unit_setup setup;
 	struct blx__buf inputs;
+	const char **test; /* owned; NULL: none */
 	char service[BLX_NAME_SIZE];
 	char manager[BLX__MANAGER_SIZE];
 	char name[BLX_UNIT_NAME_SIZE];
+	char user[BLX__RUN_USER_SIZE]; /* of the test, like the next */
+	char program[sizeof((struct blx__program *)0)->sha256];
 };
 
 struct blx__agent_files {
 	struct blx__reload state;
 	struct update *update;   /* in flight; NULL: none */
-	struct sources running;  /* of the unit; none also if it has no template */
-	struct sources starting; /* of the start in flight, likewise */
+	struct sources running;  /* of the unit; none also if nothing of it is kept current */
+	struct sources starting; /* of the start in flight */
+	struct sources changed;  /* of the change in flight */
 	struct blx__agent_ranges ranges;
 	struct failure refresh; /* valid while state.failed_facts is set */
+	struct failure change;  /* likewise for state.failed_change */
 	bool is_judged;         /* this process knows whether the files are current */
 	bool has_lost_sources;
 
 	/* By the record. */
 	bool has_templates;
-	uint64_t ports; /* a digest */
+	bool reloads;
+	uint32_t manner; /* a digest of the signal and the test */
+	uint64_t ports;  /* a digest */
 	struct failure recorded;
 };
 
@@ -92,6 +103,7 @@ static void reset(struct blx__agent_files *files)
 	files->is_judged = true;
 	files->has_lost_sources = false;
 	sources_move(&files->running, &(struct sources){.digest = 0});
+	sources_move(&files->changed, &(struct sources){.digest = 0});
 }
 
 void blx__agent_files_drop(struct blx__agent_entry *entry)
@@ -107,6 +119,11 @@ void blx__agent_files_drop(struct blx__agent_entry *entry)
 	}
 }
 
+static bool is_kept_current(const struct blx__service *service)
+{
+	return service->reload || blx__service_has_templates(service);
+}
+
 static uint64_t ports_digest(const struct blx__service *service)
 {
 	uint64_t digest = 0;
@@ -120,18 +137,22 @@ static uint64_t ports_digest(const struct blx__service *service)
 /* Without memory, the next start or record tries again. */
 void blx__agent_files_take(struct blx__agent_entry *entry, const struct blx__service *service)
 {
-	bool has_templates = blx__service_has_templates(service);
 	struct blx__agent_files *files;
 
 	if (!entry->wish.owned) {
 		blx__agent_files_drop(entry);
 	} else if (entry->inputs.files == NULL &&
-		   (has_templates || service->reload_error[0] != '\0')) {
+		   (is_kept_current(service) || service->reload_error[0] != '\0')) {
 		entry->inputs.files = blx__calloc(1, sizeof *files);
 	}
 	files = entry->inputs.files;
 	if (files != NULL) {
-		files->has_templates = has_templates;
+		files->has_templates = blx__service_has_templates(service);
+		files->reloads = service->reload != 0;
+		files->manner = blx__crc32c(
+			blx__crc32c(0, service->reload_signal, strlen(service->reload_signal)),
+			service->reload_test,
+			blx__words_len(service->reload_test, service->reload_test_count));
 		files->ports = ports_digest(service);
 		files->recorded.digest = service->reload_failed;
 		memcpy(files->recorded.cause, service->reload_error, sizeof files->recorded.cause);
@@ -140,6 +161,9 @@ void blx__agent_files_take(struct blx__agent_entry *entry, const struct blx__ser
 
 static struct failure failure_of(const struct blx__agent_files *files)
 {
+	if (files->state.failed_change != 0) {
+		return files->change;
+	}
 	if (files->state.failed_facts != 0) {
 		return files->refresh;
 	}
@@ -189,6 +213,13 @@ static bool may_start_as_before(const struct blx__agent_entry *entry)
 	       has_definition(entry) && entry->wish.restart <= entry->wish.restarted;
 }
 
+static bool has_refused(const struct blx__agent_call *call)
+{
+	const struct blx__agent_files *files = call->entry->inputs.files;
+
+	return files->state.failed_change != 0 && files->change.digest == call->sources_digest;
+}
+
 static void start_with(
 	struct blx__agent_call *call, const void *delivery, size_t len, int64_t digest)
 {
@@ -228,7 +259,7 @@ bool blx__agent_files_prepare(struct blx__agent_call *call, const struct blx__tr
 	blx_error error;
 	int rv;
 
-	if (!blx__service_has_templates(call->service)) {
+	if (!is_kept_current(call->service)) {
 		return true;
 	}
 	blx__agent_files_take(entry, call->service);
@@ -237,7 +268,8 @@ bool blx__agent_files_prepare(struct blx__agent_call *call, const struct blx__tr
 	}
 	start_with(call, call->inputs, call->setup.inputs_len, call->sources_digest);
 	rv = start_fill(call, tree, &filled, &error);
-	if ((rv == BLX_EINVAL || rv == BLX_ETOOBIG) && may_start_as_before(entry)) {
+	if ((rv == BLX_EINVAL || rv == BLX_ETOOBIG || has_refused(call)) &&
+		may_start_as_before(entry)) {
 		start_as_before(call);
 		rv = start_fill(call, tree, &filled, &error);
 	}
@@ -263,7 +295,7 @@ void blx__agent_files_started(struct blx__agent_entry *entry)
 		return;
 	}
 	reset(files);
-	if (blx__service_has_templates(entry->start.service)) {
+	if (is_kept_current(entry->start.service)) {
 		sources_move(&files->running, &files->starting);
 	}
 }
@@ -274,11 +306,20 @@ static void conclude(struct blx__agent_entry *entry, const blx_error *error)
 {
 	struct blx__agent_files *files = entry->inputs.files;
 	struct blx__agent *agent = entry->agent;
+	bool is_change = files->state.sent == BLX__RELOAD_CHANGE;
 	struct failure before = failure_of(files);
-	struct failure failure = {.digest = files->running.digest};
+	struct failure failure = {
+		.digest = is_change ? files->changed.digest : files->running.digest};
 	enum blx__reload_outcome outcome =
 		blx__reload_end(&files->state, error->code, agent->ops->mono_ns(agent->data));
 
+	if (is_change && outcome == BLX__RELOAD_TAKEN) {
+		entry->inputs.started = files->changed.digest;
+		entry->inputs.is_known = true;
+		files->has_lost_sources = false;
+		sources_move(&files->running, &files->changed);
+	}
+	blx__buf_finish(&files->changed.delivery);
 	files->is_judged |= outcome != BLX__RELOAD_POSTPONED;
 	if (outcome != BLX__RELOAD_FAILED) {
 		return;
@@ -286,7 +327,7 @@ static void conclude(struct blx__agent_entry *entry, const blx_error *error)
 	(void)snprintf(failure.cause, sizeof failure.cause, "%.*s", (int)sizeof failure.cause - 1,
 		error->message[0] != '\0' ? error->message : blx_strerror(error->code));
 	blx__text_cut_whole(failure.cause);
-	files->refresh = failure;
+	*(is_change ? &files->change : &files->refresh) = failure;
 	if (!is_same_failure(&before, &failure)) {
 		blx__log_event(BLX__LOGGED(UNIT_ERROR, agent->node, .service = entry->service,
 				       .code = error->code),
@@ -299,6 +340,7 @@ static void update_free(struct update *update)
 {
 	if (update != NULL) {
 		blx__buf_finish(&update->inputs);
+		blx__free((void *)update->test);
 		blx__free(update);
 	}
 }
@@ -326,7 +368,6 @@ static void update_send(struct blx__agent_entry *entry, struct update *update)
 	PRE(!agent->ending);
 
 	update->agent = agent;
-	update->entry = entry;
 	memcpy(update->service, entry->service, sizeof update->service);
 	memcpy(update->manager, entry->manager, sizeof update->manager);
 	memcpy(update->name, entry->unit, sizeof update->name);
@@ -357,27 +398,78 @@ static uint64_t facts_of(const struct blx__agent_entry *entry, const struct blx_
 	return facts != 0 ? facts : 1;
 }
 
+/* Reads the sources that the store has for the service. False: out of memory. */
+static bool sources_read(struct sources *sources, const struct blx__agent_entry *entry,
+	const struct blx__tree *tree, const struct blx__service *service)
+{
+	blx__buf_reset(&sources->delivery);
+	blx__delivery_encode(&sources->delivery, service, tree);
+	sources->digest = blx__agent_inputs_digest(entry, tree);
+	sources->ports = entry->inputs.files->ports;
+	if (!blx__buf_ok(&sources->delivery)) {
+		blx__buf_finish(&sources->delivery);
+		return false;
+	}
+	return true;
+}
+
+/* The test runs as a check does. */
+static int update_add_test(struct update *update, const struct blx__service *service)
+{
+	struct blx__unit_setup *setup = &update->setup;
+
+	memcpy(update->user, update->entry->user.wanted, sizeof update->user);
+	memcpy(update->program, update->entry->delivery.started, sizeof update->program);
+	update->test = blx__words_argv(service->reload_test, service->reload_test_count);
+	setup->argv = update->test;
+	setup->user = update->user[0] != '\0' ? update->user : NULL;
+	setup->program_sha256 = update->program[0] != '\0' ? update->program : NULL;
+	setup->stop_timeout_ms = TEST_TIMEOUT_MS;
+	return update->test != NULL ? 0 : BLX_ENOMEM;
+}
+
+static int update_fill(struct update *update, const struct blx__tree *tree,
+	const struct blx__service *service, bool is_change, blx_error *error)
+{
+	struct blx__agent_entry *entry = update->entry;
+	struct blx__agent_files *files = entry->inputs.files;
+	int rv;
+
+	if (is_change && !sources_read(&files->changed, entry, tree, service)) {
+		return BLX_ENOMEM;
+	}
+	rv = blx__agent_ranges_fill(&files->ranges, entry->agent, tree, service,
+		is_change ? &files->changed.delivery : &files->running.delivery, &update->inputs,
+		error);
+	if (rv == 0 && !is_change) {
+		blx__agent_ranges_trim(&files->ranges, entry->agent);
+	}
+	return rv == 0 && service->reload_test_count > 0 ? update_add_test(update, service) : rv;
+}
+
 static void update_begin(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	enum blx__reload_action action, struct blx__reload_view *view)
 {
-	struct blx__agent_files *files = entry->inputs.files;
+	bool is_change = action == BLX__RELOAD_CHANGE;
 	struct blx__service *service = blx__agent_read(entry, tree);
-	struct update *update = service != NULL ? blx__calloc(1, sizeof *update) : NULL;
 	blx_error error = BLX_ERROR_INIT;
+	struct update *update;
 	int rv = BLX_ENOMEM;
 
 	if (service == NULL) {
 		return; /* the record has changed */
 	}
-	if (update != NULL) {
-		rv = blx__agent_ranges_fill(&files->ranges, entry->agent, tree, service,
-			&files->running.delivery, &update->inputs, &error);
+	if (is_change && blx__agent_inputs_are_behind(service, tree)) {
+		service_free(service);
+		return;
 	}
-	if (rv == 0) {
-		blx__agent_ranges_trim(&files->ranges, entry->agent);
+	update = blx__calloc(1, sizeof *update);
+	if (update != NULL) {
+		update->entry = entry;
+		rv = update_fill(update, tree, service, is_change, &error);
 	}
 	view->facts = facts_of(entry, tree); /* the templates may have named further lists */
-	blx__reload_begin(&files->state, action, view);
+	blx__reload_begin(&entry->inputs.files->state, action, view);
 	if (rv == 0) {
 		update_send(entry, update);
 	} else {
@@ -390,29 +482,44 @@ static void update_begin(struct blx__agent_entry *entry, const struct blx__tree 
 
 /* ---- a poll --------------------------------------------------------------------- */
 
+/* Returns whether the store has other sources than the unit. A missing one is no change. */
+static bool has_other_sources(const struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	int64_t started = entry->inputs.is_known ? entry->inputs.started : entry->inputs.recorded;
+	int64_t current = blx__agent_inputs_digest(entry, tree);
+
+	return started != 0 && current != 0 && started != current;
+}
+
+/* A failed change is tried again after another put, another signal or test, or another list. */
+static uint64_t change_of(const struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	const struct blx__agent_files *files = entry->inputs.files;
+
+	if (!files->reloads || !has_definition(entry) || !has_other_sources(entry, tree)) {
+		return 0;
+	}
+	return (blx__agent_inputs_stamp(entry) + ((uint64_t)files->manner << 32) +
+		       2 * entry->agent->report.list_generation) |
+	       1;
+}
+
 /* An earlier process has started the unit. The store may still have the same sources. */
-static void recall(struct blx__agent_entry *entry, const struct blx__tree *tree)
+static void recall(struct blx__agent_entry *entry, const struct blx__tree *tree, bool has_change)
 {
 	struct blx__agent_files *files = entry->inputs.files;
-	int64_t started = entry->inputs.is_known ? entry->inputs.started : entry->inputs.recorded;
-	struct sources sources = {
-		.digest = blx__agent_inputs_digest(entry, tree), .ports = files->ports};
+	bool is_same = has_definition(entry) && blx__agent_inputs_digest(entry, tree) != 0 &&
+		       !has_other_sources(entry, tree);
 	struct blx__service *service;
 
-	files->has_lost_sources =
-		files->has_templates && (!has_definition(entry) || sources.digest == 0 ||
-						(started != 0 && started != sources.digest));
-	if (files->has_lost_sources || !files->has_templates) {
-		files->is_judged = true;
+	files->has_lost_sources = files->has_templates && !is_same && !has_change;
+	if (!is_same || !(files->has_templates || files->reloads)) {
+		files->is_judged |= !has_change;
 		return;
 	}
 	service = blx__agent_read(entry, tree);
 	if (service != NULL) {
-		blx__delivery_encode(&sources.delivery, service, tree);
-		if (blx__buf_ok(&sources.delivery)) {
-			sources_move(&files->running, &sources);
-		}
-		blx__buf_finish(&sources.delivery);
+		(void)sources_read(&files->running, entry, tree, service);
 		service_free(service);
 	}
 }
@@ -435,16 +542,17 @@ void blx__agent_files_poll(struct blx__agent_entry *entry, const struct blx__tre
 	}
 	view = (struct blx__reload_view){.now_ns = agent->ops->mono_ns(agent->data),
 		.phase = entry->state.phase,
+		.change = change_of(entry, tree),
 		.is_wanted = !wish->is_suspended && !entry->start.busy && !entry->stop.busy &&
 			     !entry->has_former_unit && entry->refused.code == 0,
 		.is_current =
 			agent->ops->is_current == NULL || agent->ops->is_current(agent->data)};
 	if (files->running.delivery.len == 0 && view.phase == BLX__UNIT_IS_RUNNING &&
 		view.is_current) {
-		recall(entry, tree);
+		recall(entry, tree, view.change != 0);
 	}
 	view.facts = files->running.delivery.len > 0 ? facts_of(entry, tree) : 0;
-	action = blx__reload_decide(&files->state, &view);
+	action = blx__reload_poll(&files->state, &view);
 	if (action != BLX__RELOAD_WAIT) {
 		update_begin(entry, tree, action, &view);
 	}

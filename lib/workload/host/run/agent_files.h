@@ -14,7 +14,8 @@ void blx__agent_files_take(struct blx__agent_entry *entry, const struct blx__ser
 /* A call in flight goes on without the entry. */
 void blx__agent_files_drop(struct blx__agent_entry *entry);
 
-/* Fills the templates among the inputs of a start. False: the start must wait. */
+/* Fills the templates among the inputs of a start, and remembers its sources. False: the start must
+ * wait. */
 bool blx__agent_files_prepare(struct blx__agent_call *call, const struct blx__tree *tree);
 /* Call when that start has given the unit a new process, or has tried to. */
 void blx__agent_files_started(struct blx__agent_entry *entry);

@@ -4,7 +4,7 @@
  * digest of the sources that the unit has started with to the record, so that its next run knows
  * them too.
  */
-#include "workload/host/run/agent_impl.h"
+#include "workload/host/run/agent_inputs.h"
 
 #include "core/base/format.h"
 #include "core/base/mem.h"
@@ -20,6 +20,7 @@ struct blx__agent_sources {
 	uint64_t revision; /* of the image that the stamp is of */
 	uint64_t stamp;    /* that the digest is of */
 	int64_t digest;    /* 0: unknown */
+	bool are_reloaded;
 };
 
 /* Without memory, a change goes unnoticed until the record is written again. */
@@ -35,6 +36,7 @@ void blx__agent_inputs_take(struct blx__agent_entry *entry, const struct blx__se
 				  : NULL;
 	if (inputs->sources != NULL) {
 		inputs->sources->kept = blx__kept_id_of(service);
+		inputs->sources->are_reloaded = service->reload != 0;
 		memcpy(inputs->sources->secrets, service->secrets, sizeof service->secrets);
 		memcpy(inputs->sources->files, service->files, sizeof service->files);
 	}
@@ -72,10 +74,7 @@ static bool has_version(const struct blx__tree *tree, const struct blx__kept_id 
 	return has;
 }
 
-/* With sharded services, a new copy may arrive before its version and what that keeps. It would
- * then start with older contents. */
-static bool is_ahead_of_its_version(
-	const struct blx__service *service, const struct blx__tree *tree)
+bool blx__agent_inputs_are_behind(const struct blx__service *service, const struct blx__tree *tree)
 {
 	struct blx__kept_id id = blx__kept_id_of(service);
 
@@ -94,7 +93,7 @@ bool blx__agent_inputs_prepare(struct blx__agent_call *call, const struct blx__t
 	if (!blx__service_has_inputs(service)) {
 		return true;
 	}
-	if (is_ahead_of_its_version(service, tree)) {
+	if (blx__agent_inputs_are_behind(service, tree)) {
 		return false;
 	}
 	blx__buf_init(&buf);
@@ -132,6 +131,11 @@ int64_t blx__agent_inputs_digest(const struct blx__agent_entry *entry, const str
 	return sources->digest;
 }
 
+uint64_t blx__agent_inputs_stamp(const struct blx__agent_entry *entry)
+{
+	return entry->inputs.sources != NULL ? entry->inputs.sources->stamp : 0;
+}
+
 void blx__agent_inputs_follow(struct blx__agent_entry *entry, const struct blx__tree *tree)
 {
 	struct blx__agent_inputs *inputs = &entry->inputs;
@@ -145,7 +149,7 @@ void blx__agent_inputs_follow(struct blx__agent_entry *entry, const struct blx__
 	}
 }
 
-/* A missing source is no change, because a restart would fail. */
+/* A missing source is no change, because a restart would fail. A reload needs no restart. */
 static bool has_changed(
 	const struct blx__agent_entry *entry, const struct blx__tree *tree, int64_t *ret_started)
 {
@@ -156,7 +160,8 @@ static bool has_changed(
 	if (*ret_started == 0 && !inputs->is_known && entry->state.set_up != 0) {
 		*ret_started = current; /* an earlier run has ended before its report */
 	}
-	return *ret_started != 0 && current != 0 && current != *ret_started;
+	return *ret_started != 0 && current != 0 && current != *ret_started &&
+	       !inputs->sources->are_reloaded;
 }
 
 bool blx__agent_inputs_are_unreported(

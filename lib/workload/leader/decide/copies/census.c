@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "placement/place.h"
+#include "store/record/input/kept.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/service/ports.h"
 
@@ -216,6 +217,13 @@ static void note_failures(struct blx__copies *copies, struct blx__copy *copy)
 	node->has_unhealthy[copy->role] |= !copy->is_healthy;
 }
 
+/* Its unit has yet to take the secrets and files of its template. */
+static bool awaits_reload(const struct blx__copies *copies, const struct blx__copy *copy)
+{
+	return copy->role == BLX__TARGET && copies->reload_digest != 0 &&
+	       copy->service->inputs_digest != copies->reload_digest;
+}
+
 static void classify(struct blx__copies *copies, struct blx__copy *copy)
 {
 	const struct blx__scene_service *service = copy->service;
@@ -233,7 +241,8 @@ static void classify(struct blx__copies *copies, struct blx__copy *copy)
 			 blx__copies_lost_port(copies, copy) == NULL;
 	/* The record of a silent host still says Running. */
 	copy->is_healthy = copy->is_ready && node != NULL && node->health == BLX_HEALTH_HEALTHY &&
-			   blx__copy_is_older(copies, copy, copies->record.update.healthy_for);
+			   blx__copy_is_older(copies, copy, copies->record.update.healthy_for) &&
+			   !awaits_reload(copies, copy);
 	if (copy->phase == BLX__COPY_STAYING && copy->role != BLX__TEMPLATE_ROLES) {
 		note_failures(copies, copy);
 	}
@@ -296,11 +305,24 @@ static bool find_ports(struct blx__copies *copies, int role)
 	return true;
 }
 
+static int64_t reload_digest_of(const struct blx__copies *copies)
+{
+	const struct blx__service *template = &copies->templates[BLX__TARGET];
+	struct blx__kept_id id;
+
+	if (copies->versions[BLX__TARGET] == NULL || !template->reload) {
+		return 0;
+	}
+	id = blx__kept_id_of(template);
+	return blx__sources_digest(copies->scene->tree, &id, template->secrets, template->files);
+}
+
 bool blx__copies_take_census(struct blx__copies *copies)
 {
 	bool ok;
 
 	copies->state = blx__rollout_state_of(copies);
+	copies->reload_digest = reload_digest_of(copies);
 	copies->model = blx__scene_model(copies->scene);
 	if (copies->model == NULL) {
 		return false;
@@ -332,6 +354,17 @@ void blx__copies_count_new(struct blx__copies *copies, int role, size_t node)
 	copies->nodes[node].records++;
 	copies->nodes[node].has_unhealthy[role] = true;
 	copies->created[role]++;
+}
+
+void blx__copies_count_reloaded(struct blx__copies *copies, struct blx__copy *copy)
+{
+	PRE(copy->phase == BLX__COPY_STAYING && copy->role != BLX__TARGET);
+
+	count_active(copies, copy, (size_t)-1);
+	copy->role = BLX__TARGET;
+	copy->is_healthy = false;
+	copy->is_reloaded = true;
+	count_active(copies, copy, 1);
 }
 
 void blx__copies_choose(struct blx__copies *copies, struct blx__copy *copy)

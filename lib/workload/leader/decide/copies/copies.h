@@ -13,6 +13,7 @@
  *	rollout.c      the replacement of old copies, and whether a version has succeeded
  *	reach.c        whether a version has lost a port that clients used
  *	inputs.c       which secrets and files a version has, and whether a put needs a new one
+ *	reload.c       gives a copy with "reload" the contents of another version
  *	contents.c     keeps and drops their contents
  *	steps.c        the transactions
  *	vip_record.c   the service that has the floating address
@@ -313,9 +314,6 @@ bool blx__copies_can_reload(const struct blx__copies *copies, const struct blx__
 
 /* Gives such a copy the target's template. */
 void blx__copies_reload(struct blx__copies *copies, struct blx__copy *copy);
-
-/* Returns whether the copy's unit has yet to take the secrets and files of its template. */
-bool blx__copy_awaits_reload(const struct blx__copies *copies, const struct blx__copy *copy);
 
 /* Returns whether a copy has failed to take those of the target, and writes which and why. */
 bool blx__rollout_has_failed_reload(

@@ -14,6 +14,7 @@
 
 #include "core/base/assert.h"
 #include "store/record/deployment/binding.h"
+#include "store/record/deployment/serial.h"
 #include "store/record/input/render.h"
 
 #include <stdio.h>
@@ -28,6 +29,11 @@
 
 /* The least time between two versions for puts, so that the copies get passes too. */
 #define VERSIONS_APART_NS BLX__NS_PER_S
+
+static const char *serial_of(const struct blx__copies *copies)
+{
+	return blx__template_serial_of_contents(&copies->templates[BLX__TARGET]);
+}
 
 static bool is_bound(const struct blx__copies *copies)
 {
@@ -93,7 +99,7 @@ static bool add_version(struct blx__copies *copies, int64_t digest)
 		.inputs_digest = digest,
 		.template = json_copy(
 			copies->versions[is_return ? BLX__STABLE : BLX__TARGET]->template)};
-	bool is_added = is_return || json_object_set_new(next.template, BLX__TEMPLATE_RESTART,
+	bool is_added = is_return || json_object_set_new(next.template, serial_of(copies),
 					     json_integer(target->version + 1)) == 0;
 
 	is_added = is_added && blx__deployment_add_version(copies->record.root, &next) == 0;
@@ -126,10 +132,10 @@ static void leave_stale_contents(struct blx__copies *copies, const struct blx__c
 		first++;
 	}
 	if (first == target || target->state != BLX__VERSION_PENDING ||
-		json_integer_value(json_object_get(target->template, BLX__TEMPLATE_RESTART)) ==
+		json_integer_value(json_object_get(target->template, serial_of(copies))) ==
 			target->version) {
 		blx__contents_drop(copies, &contents->id);
-	} else if (json_object_set_new(target->template, BLX__TEMPLATE_RESTART,
+	} else if (json_object_set_new(target->template, serial_of(copies),
 			   json_integer(target->version)) == 0) {
 		blx__copies_write_record(copies);
 	}

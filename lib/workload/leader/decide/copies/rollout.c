@@ -88,6 +88,18 @@ static size_t first_to_replace(const struct blx__copies *copies)
 	return end;
 }
 
+/* The copy serves throughout, so neither the minimum nor "after" keeps it from that. */
+static void reload(struct blx__copies *copies, struct blx__copy *copy, struct spared *spared)
+{
+	if (blx__rollout_lacks_inputs(copies, NULL)) {
+		copies->is_blocked = true;
+	} else if (copies->state == BLX__ROLLOUT_CANARY && is_last_good(copies, copy)) {
+		spared->is_last_good = true;
+	} else {
+		blx__copies_reload(copies, copy);
+	}
+}
+
 /* Replaces the copies with that template that are ready, or those that are not. */
 static void replace(struct blx__copies *copies, int role, bool are_ready, struct spared *spared)
 {
@@ -102,7 +114,9 @@ static void replace(struct blx__copies *copies, int role, bool are_ready, struct
 			copy->is_ready != are_ready || !(is_urgent || has_turn(copies))) {
 			continue;
 		}
-		if (!blx__copies_can_spare(copies, copy, copies->minimum)) {
+		if (blx__copies_can_reload(copies, copy)) {
+			reload(copies, copy, spared);
+		} else if (!blx__copies_can_spare(copies, copy, copies->minimum)) {
 			spared->by_minimum = copy;
 		} else if (!is_urgent && !is_replaceable(copies, copy)) {
 			copies->is_blocked = true;
@@ -413,6 +427,7 @@ bool blx__rollout_judge(struct blx__copies *copies)
 		return json_object_set_new(target->json, "promoted", json_true()) == 0;
 	}
 	return target->state == BLX__VERSION_PENDING && !copies->record.paused &&
-	       (has_crashed(copies, why) || is_overdue(copies, why)) &&
+	       (blx__rollout_has_failed_reload(copies, why) || has_crashed(copies, why) ||
+		       is_overdue(copies, why)) &&
 	       fail_target(copies, why) == 0;
 }

@@ -69,6 +69,8 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->vm = from->vm != 0;
 	to->inputs_digest = from->inputs_digest;
 	to->outdated_inputs = from->inputs_changed ? from->inputs_digest : 0;
+	to->copy_base = from->copy_base;
+	to->reload_failed = from->reload_failed;
 	to->awaits_host = blx__waiver_awaits_host(from);
 	to->is_suspended = blx__service_is_suspended(from);
 	to->node_maintenance = from->node_maintenance != 0;
