@@ -50,7 +50,7 @@ foreach name : [
     'restored-hold', 'restored-hold-early', 'restored-hosts', 'restored-shared-data',
     'restored-late-host', 'restored-newer-data', 'restored-stop', 'restored-vm',
     'copies', 'copies-drain', 'copies-each-node', 'copies-failing', 'copies-maintenance', 'copies-ports', 'copies-units',
-    'inputs', 'rollout', 'templates', 'templates-service',
+    'inputs', 'reload', 'reload-service', 'rollout', 'templates', 'templates-service',
     'rollout-bad-host', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
     'rollout-after', 'rollout-scaled', 'rollout-missing', 'rollout-put-back',
     'rollout-contents', 'rollout-quota', 'rollout-refused', 'rollout-rollback', 'rollout-secrets', 'rollout-upgraded',
