@@ -4,6 +4,7 @@
 
 #include "store/record/service/outcome.h"
 
+#include <stdio.h>
 #include <string.h>
 
 void blx__agent_delivery_take(struct blx__agent_entry *entry, const struct blx__service *service)
@@ -31,7 +32,7 @@ void blx__agent_delivery_start(struct blx__agent_entry *entry, const char *sha25
 
 	delivery->is_unwritten = delivery->is_unwritten || strcmp(delivery->started, sha256) != 0;
 	delivery->is_known = true;
-	memcpy(delivery->started, sha256, sizeof delivery->started);
+	(void)snprintf(delivery->started, sizeof delivery->started, "%.64s", sha256);
 }
 
 void blx__agent_delivery_observe(struct blx__agent_entry *entry, struct blx__agent_view *view)
