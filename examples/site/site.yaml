@@ -2,6 +2,7 @@
 # nginx on each host, three copies of an application, Redis, and a nightly job. docs/operate/site.md is the guide.
 files:
   app/conf: {path: app.conf}          # beside this file
+  web/app: {path: nginx.tmpl}
 services:
   db:
     wanted: running
@@ -26,6 +27,8 @@ services:
   web:
     unit: nginx.service               # Debian's own unit
     copies: each-node
+    files: {upstream.conf: {template: /:files/web/app}}
+    reload: true                      # follows the ready copies of app
     ports: {www: 80}
     check: {tcp: www, every: 2s}
 jobs:

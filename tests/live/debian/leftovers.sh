@@ -62,7 +62,7 @@ nothing_beside_site() {
 		'file /run/blixard-agentd/fence/system/(redis-server|backup|tick|tock)\.service$' \
 		'record /:(services|placement|deployments|jobs)/((app|web)(\.[1-3])?|db|backup|tick|tock)$' \
 		'record /:(secrets|files|inputs)/' || return
-	# A deployment keeps 10 versions, and the contents of its file and its secret for each.
-	! grep /:inputs/ "$dir/inventory.now" | at_most 20 . | grep . >&2
+	# A deployment keeps 10 versions, and the contents of its file and its secret for each. web has one.
+	! grep /:inputs/ "$dir/inventory.now" | at_most 21 . | grep . >&2
 }
 nothing_of_site() { await_only; }

@@ -152,7 +152,7 @@ echo "$steps faults in $SECONDS s; $(runs tick) and $(runs tock) runs;" \
 broken=()
 "$here/growth.py" check "$dir/growth" blixard.service blixard-agentd.service || broken+=("growth;")
 for i in 1 2 3; do
-	! host_in "$i" journalctl -q -u 'blixard*' -u app-upstream | grep -E 'status=[0-9]+/(ABRT|SEGV|BUS|ILL|FPE)' ||
+	! host_in "$i" journalctl -q -u 'blixard*' | grep -E 'status=[0-9]+/(ABRT|SEGV|BUS|ILL|FPE)' ||
 		broken+=("a crash on n$i;")
 done
 for job in "${jobs[@]}"; do
