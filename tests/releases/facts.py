@@ -154,6 +154,8 @@ def schema_facts(source):
             if kinds:
                 typed = f"{path or '.'}:{'|'.join(sorted(kinds - {'null'}))}"
                 yield from ((subject, typed + end) for end in (["?"] if "null" in kinds else ["?", ""]))
+            if name == "apply-file.json":  # the command reads it, so a further type breaks no file
+                yield from ((subject, f"{path}:{kind}{end}") for kind in kinds - {"null"} for end in ("?", ""))
 
 
 # ---- a running member ----
