@@ -102,6 +102,25 @@ Test(added, the_template_of_a_deployment_has_the_rules_of_its_record)
 	cr_assert_eq(blx__added_check_put(&line, BLX__FORMAT_PROBES, NULL), 0);
 }
 
+#define PROGRAM                                                                                    \
+	"{\"command\":[\"./run\"],\"program\":{\"sha256\":"                                        \
+	"\"0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef\"}}"
+
+Test(added, a_program_is_delivered_only_if_all_members_can_do_that)
+{
+	static const char *const cases[][2] = {{"/:services/app", PROGRAM},
+		{"/:services/app", "{\"reason\":\"ProgramPending\"}"},
+		{"/:deployments/app", "{\"versions\":[{\"template\":" PROGRAM "}]}"}};
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		struct blx__txn_line line = line_of(cases[i][0], cases[i][1]);
+
+		cr_assert_eq(blx__added_check_put(&line, BLX__FORMAT_PROGRAMS - 1, NULL),
+			BLX_EVERSION, "%zu", i);
+		cr_assert_eq(blx__added_check_put(&line, BLX__FORMAT_PROGRAMS, NULL), 0, "%zu", i);
+	}
+}
+
 Test(added, a_job_has_arguments_and_retries_only_if_all_members_know_them)
 {
 	static const char *const cases[][2] = {{"/:jobs/sum", "{\"retries\":1}"},
