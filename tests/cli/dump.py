@@ -78,6 +78,8 @@ class Maker(random.Random):
                 "secrets": {"1e3": "no", "a.b": "app/007"}, "files": {"true": "/:files/a b"},
                 "file_options": {"true": "owner=0:no,mode=0440", "1e3": self.choice(["mode=600", "owner=010"])},
                 "reload": True, "reload_test": ["/bin/test", self.choice(plain)],
+                "program": self.some({"url": "https://example.invalid/a?b#c"}) | {"sha256": self.choice("0e") * 64},
+                "command": ["./bin/serve", self.choice(WORDS)],
                 "enforce": self.sample(["cpu", "memory"], self.randint(1, 2))}
 
     def network(self, i):
