@@ -92,10 +92,12 @@ class Services(Group[Mode]):
                after: Sequence[str] | None = None, address: str | None = None,
                colocation: str | None = None, data: Mapping[str, object] | None = None,
                parts: Sequence[str] | None = None, user: str | None = None,
+               program: Mapping[str, str] | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Defines a service, or replaces its whole definition, and returns the changed fields.
         Without a command, the unit is installed on the hosts. A new service is stopped.
-        data is as in a file for apply, such as {"path": "/srv/db", "shared": True}."""
+        data is as in a file for apply, such as {"path": "/srv/db", "shared": True}. program has
+        the "url" and the "sha256" of the files that the hosts download."""
         fields = records.definition(
             command=records.optional_words(command), unit=unit, manager=manager, shared=shared,
             cpu=cpu, memory=memory, priority=priority, group=group, constraints=constraints,
@@ -103,6 +105,7 @@ class Services(Group[Mode]):
             ports=ports, check=check, after=after, address=address, colocation=colocation,
             data=None if data is None else dict(data), parts=records.optional_words(parts),
             without_quorum=without_quorum, user=user,
+            program=None if program is None else dict(program),
             **records.inputs(env, secrets, files, enforce))
         return records.replace(lib.blx_service_replace, ffi.BLX_RECORD_SERVICE, name, fields,
                                timeout)
@@ -145,6 +148,7 @@ class Services(Group[Mode]):
                after: Sequence[str] | None = None, address: str | None = None,
                colocation: str | None = None, data: Mapping[str, object] | None = None,
                parts: Sequence[str] | None = None, user: str | None = None,
+               program: Mapping[str, str] | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Changes the given fields in one write, and keeps all others. Returns the changes.
         env, secrets and files keep the entries that they do not name; None removes an entry."""
@@ -157,6 +161,7 @@ class Services(Group[Mode]):
             ports=ports, check=check, after=after, address=address, colocation=colocation,
             data=None if data is None else dict(data), parts=records.optional_words(parts),
             without_quorum=without_quorum, user=user,
+            program=None if program is None else dict(program),
             **records.inputs(env, secrets, files, enforce)))), ms(timeout)
         return Request(
             lambda client: records.changes_of(owned_text(lib.blx_service_set, client, *arguments)),
