@@ -59,6 +59,7 @@ foreach name : [
     'carrier-published', 'forbidden-source', 'forbidden-restart',
     'program-missing', 'program-missing-copies', 'program-returns',
     'delivery', 'delivery-hosts', 'delivery-jobs', 'delivery-moves', 'delivery-restart', 'delivery-rollout',
+    'delivery-slow',
     'lease-fault', 'lease-fault-copies', 'lease-fault-shared',
     'movable', 'moved-from', 'moved-from-waiting', 'stay', 'stay-adopted', 'stay-changed', 'maintenance',
     'region-stay', 'gate-then-fence',

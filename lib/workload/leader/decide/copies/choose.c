@@ -79,7 +79,9 @@ static bool note_lacks(struct blx__copies *copies, const blx_place_plan *plan, i
 	for (size_t i = 0; plan->request.program[0] != '\0' && i < copies->model->nodes_count;
 		i++) {
 		waits |= is_open(copies, role, i, replaced) &&
-			 blx__copies_note_lack(copies, plan, role, i);
+			 (blx__copies_note_lack(copies, plan, role, i) ||
+				 (replaced != NULL && replaced->node == i &&
+					 blx__copy_awaits_own_node(copies, plan, role, replaced)));
 	}
 	return waits;
 }

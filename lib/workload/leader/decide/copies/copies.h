@@ -242,6 +242,10 @@ void blx__copies_wait_for_capacity(struct blx__copies *copies, int role);
 bool blx__copies_note_lack(
 	struct blx__copies *copies, const blx_place_plan *plan, int role, size_t node);
 
+/* Returns whether an old copy stays until its own node has fetched the template's program. */
+bool blx__copy_awaits_own_node(const struct blx__copies *copies, const blx_place_plan *plan,
+	int role, const struct blx__copy *replaced);
+
 /* Notes the wait of a copy that has found no node, if its program is the cause. */
 bool blx__copies_wait_for_program(struct blx__copies *copies, int role);
 

@@ -16,6 +16,14 @@ static bool awaits_all_nodes(const struct blx__copies *copies, int role)
 	       version->state == BLX__VERSION_PENDING && version->cause == BLX__CAUSE_DEFINE;
 }
 
+/* A slow node keeps its old copies, or a large program would move them all to its first host. */
+bool blx__copy_awaits_own_node(const struct blx__copies *copies, const blx_place_plan *plan,
+	int role, const struct blx__copy *replaced)
+{
+	return role == BLX__TARGET && copies->versions[role]->cause == BLX__CAUSE_DEFINE &&
+	       blx__program_lack(plan, &copies->model->nodes[replaced->node]) == BLX__DELIVERY_SLOW;
+}
+
 bool blx__copies_note_lack(
 	struct blx__copies *copies, const blx_place_plan *plan, int role, size_t node)
 {
