@@ -96,14 +96,19 @@ expect 1 "blixard node rebuild" "$BLIXARD" node run --data-dir "$dir/a" --socket
 
 echo "== one command rebuilds it, in all groups, and it can lead again"
 prints node-rebuild rebuild a -o json
+expect 1 "group 2: from a before its rebuild" "$BLIXARD" recover --from "$dir/a" \
+	--data-dir "$dir/unused" --name a --member a=127.0.0.1:1
 : >"$dir/a.log"
 rm -r "$dir/a/groups/2"
 touch "$dir/a/groups/2" # so a cannot open that replica
 member a --watermark none
 ready a
 expect_soon 6 "a has not refilled its replica of group 2" on a --timeout 1s shard status --wait
+keeps_nothing() { ! compgen -G "$dir/a/before-rebuild-*"; }
+keeps_nothing && fail "a has deleted its old replicas before it has refilled them"
 rm "$dir/a/groups/2"
 expect 0 ", settled" on a --timeout 60s shard status --wait
+until_true 20 keeps_nothing
 until_true 20 has_metric "$witness" 'peer_diverged{peer="a"} 0'
 until_true 20 leads a
 down TERM c # so each group needs a

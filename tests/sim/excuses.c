@@ -133,10 +133,6 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 		"design/shards.md#what-sharded-services-change", SETUP, 0,
 		"two sharded services have the same floating address",
 		"two groups can each accept a service with one address, and one never starts"},
-	[SIM_EXCUSE_HASTY_REBUILD] = {"hasty-rebuild", 0, "operate/recovery.md#rebuild-a-member",
-		FAULT, 0,
-		"restorer.c rebuilds no member until the last one has all its groups again",
-		"a rebuild can empty the last copy of a group"},
 	/* Of the judges of copies and of data. scenarios.h counts each case. */
 	[SIM_EXCUSE_UNKNOWN_COPY] = {"unknown-copy", 0, "operate/recovery.md#restore", SETUP, 10,
 		"a host that has joined after the backup, and has no lease of the restored "

@@ -45,7 +45,7 @@ sim_taps += ['blx__removal_v5_admits', 'blx__tend_tick', 'blx__beat_report_put',
   'blx__group_ack_update',
   'blx__group_offer_again', 'blx__beat_hear', 'blx__calls_init', 'blx__server_on_peer_gone', 'blx__response_outcome',
   'blx__group_raise_latest', 'blx__io_remove_older', 'blx__wal_find_block_sync', 'blx__disk_tick',
-  'blx__io_install_refuse', 'blx__peers_instance', 'blx__peer_hear_known', 'blx__conn_ping',
+  'blx__io_install_refuse', 'blx__peers_instance', 'blx__peer_hear_known', 'blx__conn_ping', 'blx__set_aside_write',
   'blx__group_time_ms', 'blx__wal_stats_get', 'blx__look_may_start_early', 'blx__custody_next_move',
   'blx__io_install_begin', 'blx__io_recorded_file']
 kept_db_link_args = ['-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_prepare',
@@ -434,6 +434,7 @@ foreach name : ['partition', 'paused-leader', 'killed-leader', 'restarted-all', 
   'lease-transfer', 'kept-lease', 'kept-lease-paused',
   'grow-from-one', 'shrink-to-one', 'late-snapshot', 'spare-segments', 'quiet', 'upgrade', 'foreign-group', 'busy-hosts',
   'clean-stop', 'restored-voter', 'watermark', 'spoiled-replica', 'rebuilt-founder', 'rebuilt-pair', 'torn-start',
+  'rebuilt-last-replica',
   'forged-leader', 'unknown-voter', 'long-log', 'full-majority', 'sleeping-group', 'spreading-watch',
   'circling-leader', 'early-coordinator', 'demoted-holder', 'deposed-leader', 'demoted-decider',
   'slow-install', 'endless-install', 'repeated-install', 'fallen-back', 'margin-links', 'margin-groups',
@@ -452,7 +453,7 @@ endforeach
 foreach name : ['leave-old-map', 'leave-uncommitted', 'replaced-founder', 'offer-before-open', 'rebuilt-idle-group',
   'answer-to-former-run', 'retry-refused', 'one-time', 'unrecorded-snapshots', 'start-with-full-log',
   'space-after-join', 'endless-install', 'lost-disk', 'lost-disk-joiner', 'dead-connection', 'spreading-watch',
-  'watch-below-floor', 'space-returns', 'two-snapshot-files', 'same-snapshot-name']
+  'watch-below-floor', 'space-returns', 'two-snapshot-files', 'same-snapshot-name', 'rebuilt-last-replica']
   test('sim-finds-story-' + name, blixard_sim,
     args: ['--mutate', 'story:' + name, '--story', files('stories/' + name + '.story')],
     suite: 'sim')

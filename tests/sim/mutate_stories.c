@@ -14,6 +14,7 @@
 #include "cluster/shard/beat.h"
 #include "cluster/shard/replica.h"
 #include "cluster/snapshot/manifest.h"
+#include "cluster/snapshot/set_aside.h"
 #include "store/watch/custody.h"
 
 #include <string.h>
@@ -24,7 +25,8 @@ static const char *const stories[] = {"remove-needed-voter", "remove-while-shrin
 	"rebuilt-idle-group", "answer-to-former-run", "retry-refused", "one-time",
 	"unrecorded-snapshots", "start-with-full-log", "space-returns", "space-after-join",
 	"endless-install", "two-snapshot-files", "same-snapshot-name", "lost-disk",
-	"lost-disk-joiner", "dead-connection", "spreading-watch", "watch-below-floor"};
+	"lost-disk-joiner", "dead-connection", "spreading-watch", "watch-below-floor",
+	"rebuilt-last-replica"};
 
 bool sim_mutations_have_story(const char *story)
 {
@@ -341,6 +343,21 @@ void __wrap_blx__conn_ping(struct blx__conn *conn)
 	if (!is_planted("dead-connection")) {
 		__real_blx__conn_ping(conn);
 	}
+}
+
+/* ---- rebuilds ---- */
+
+int __real_blx__set_aside_write(const struct blx__files *files, const char *dir, unsigned group,
+	const struct blx__image *image, blx_error *error);
+int __wrap_blx__set_aside_write(const struct blx__files *files, const char *dir, unsigned group,
+	const struct blx__image *image, blx_error *error);
+
+int __wrap_blx__set_aside_write(const struct blx__files *files, const char *dir, unsigned group,
+	const struct blx__image *image, blx_error *error)
+{
+	return is_planted("rebuilt-last-replica")
+		       ? 0
+		       : __real_blx__set_aside_write(files, dir, group, image, error);
 }
 
 /* ---- watches ---- */

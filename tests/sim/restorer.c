@@ -131,6 +131,8 @@ static bool is_whole(const struct sim_member *member)
 	return sim_member_is_up(member);
 }
 
+/* As the nemesis leaves each group a majority in the end, this leaves it a complete replica. A
+ * group without one waits for a recovery, which the story rebuilt-last-replica has. */
 static struct sim_member *choose(struct sim_restorer *restorer)
 {
 	struct sim_cluster *cluster = restorer->cluster;

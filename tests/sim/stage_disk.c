@@ -4,6 +4,8 @@
 #include "cluster/group/impl.h"
 #include "cluster/group/io/io_fetchers.h"
 #include "cluster/member/impl.h"
+#include "cluster/offline/sources.h"
+#include "cluster/snapshot/set_aside.h"
 #include "restorer.h"
 #include "sim/world/inode.h"
 #include "store/machine/machine_impl.h"
@@ -162,6 +164,56 @@ static const char *do_force(struct sim_stage *stage, struct sim_member *member)
 	return rebuild(member, true);
 }
 
+static void count_set_aside(const char *name, unsigned group, void *data)
+{
+	++*(unsigned *)data;
+}
+
+/* How many replicas does it keep from before its rebuilds? */
+static const char *do_aside(struct sim_stage *stage, struct sim_member *member)
+{
+	static char text[16];
+	unsigned count = 0;
+
+	sim_env_enter(&member->env, true);
+	(void)blx__set_aside_list(member->env.env.files, "/blixard", count_set_aside, &count, NULL);
+	sim_env_leave(&member->env);
+	(void)snprintf(text, sizeof text, "%u", count);
+	return text;
+}
+
+/* Lists the values that a recovery from the directory of this stopped member would have. */
+static const char *do_recover(struct sim_stage *stage, struct sim_member *member)
+{
+	static char text[128];
+	const char *path = "/blixard";
+	const struct blx__item *item;
+	struct blx__sources *sources;
+	struct blx__cursor cursor;
+	int rv;
+
+	sim_env_enter(&member->env, true);
+	rv = blx__sources_read(&member->env.env, &path, 1, false, &sources, NULL);
+	sim_env_leave(&member->env);
+	if (rv != 0) {
+		return blx_strerror(rv);
+	}
+	(void)snprintf(text, sizeof text,
+		"%s:", blx__sources_losses(sources)->len > 0 ? "with losses" : "without losses");
+	for (item = blx__cursor_seek(
+		     &cursor, blx__image_tree(blx__sources_image(sources)), NULL, 0);
+		item != NULL; item = blx__cursor_next(&cursor)) {
+		size_t len = strlen(text);
+
+		if (!blx__key_is_system(blx__item_key(item), item->key_len)) {
+			(void)snprintf(text + len, sizeof text - len, " %.*s", (int)item->value_len,
+				(const char *)blx__item_value(item));
+		}
+	}
+	blx__sources_destroy(sources);
+	return text;
+}
+
 static const char *do_alerts(struct sim_stage *stage, struct sim_member *member)
 {
 	const struct blx__group *group = member->node != NULL ? member->node->group : NULL;
@@ -209,7 +261,8 @@ static const struct {
 	{"doom", do_doom}, {"spoil", do_spoil}, {"rebuild", do_rebuild}, {"force", do_force},
 	{"alerts", do_alerts}, {"serves", do_serves}, {"agree", do_agree}, {"fill", do_fill},
 	{"crowd", do_crowd}, {"slow", do_slow}, {"scratch", do_scratch}, {"installs", do_installs},
-	{"overdue", do_overdue}, {"fetches", do_fetches}, {"free", do_free}};
+	{"overdue", do_overdue}, {"fetches", do_fetches}, {"free", do_free}, {"aside", do_aside},
+	{"recover", do_recover}};
 
 const char *sim_stage_disk(struct sim_stage *stage, const char *verb, struct sim_member *member)
 {

@@ -4,6 +4,7 @@
 #include "cluster/group/divergence.h"
 #include "cluster/member/impl.h"
 #include "cluster/member/pilot.h"
+#include "cluster/member/refill.h"
 #include "cluster/raft/heap.h"
 #include "cluster/shard/life.h"
 #include "cluster/shard/planner.h"
@@ -238,6 +239,7 @@ static int node_open(struct blx__node *node, blx_error *error)
 	if (rv == 0) {
 		/* These remove and truncate files, so the directory must be locked by now. */
 		blx__images_clean(node->group);
+		blx__refill_open(node);
 		rv = blx__group_open_log(node->group, node->known, error);
 	}
 	if (rv == 0) {

@@ -139,8 +139,10 @@ static void add_all(struct blx__node *node, struct blx__metrics *out)
 	blx__modules_foreach (module, node) {
 		size_t len = strlen(modules);
 
-		(void)snprintf(modules + len, sizeof modules - len, "%s%s", len > 0 ? "," : "",
-			module->ops->name);
+		if (module->ops->name[0] != '\0') {
+			(void)snprintf(modules + len, sizeof modules - len, "%s%s",
+				len > 0 ? "," : "", module->ops->name);
+		}
 	}
 	blx__metric_begin(out, BLX__GAUGE, "member_info",
 		"Always 1. Has the labels member, cluster, version and modules.");

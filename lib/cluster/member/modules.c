@@ -85,7 +85,9 @@ void blx__modules_add_status(struct blx__node *node, json_t *root)
 	json_t *names = json_array();
 
 	blx__modules_foreach (module, node) {
-		(void)json_array_append_new(names, json_string(module->ops->name));
+		if (module->ops->name[0] != '\0') {
+			(void)json_array_append_new(names, json_string(module->ops->name));
+		}
 		if (module->ops->status != NULL) {
 			module->ops->status(module, root);
 		}

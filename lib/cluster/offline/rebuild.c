@@ -9,6 +9,7 @@
 #include "cluster/raft/heap.h"
 #include "cluster/raft/raft.h"
 #include "cluster/snapshot/dir.h"
+#include "cluster/snapshot/set_aside.h"
 #include "core/base/format.h"
 #include "core/base/groups.h"
 #include "core/base/mem.h"
@@ -26,6 +27,7 @@ struct rebuild {
 	bool is_forced;
 	struct blx__identity identity;
 	struct blx__wal *wal;        /* owned */
+	struct blx__salvage_dir old; /* the directory before anything was emptied */
 	struct blx__members members; /* of the group that is being emptied */
 	struct blx__keyring keyring;
 };
@@ -137,6 +139,29 @@ static int keep_keys(struct rebuild *rebuild, blx_error *error)
 	return rv;
 }
 
+/* The replica may be the last one of its group. Of a damaged one, this keeps what a recovery would
+ * take, which may be nothing. */
+static int set_aside(const struct rebuild *rebuild, unsigned group, blx_error *error)
+{
+	struct blx__salvage replica;
+	blx_error why = BLX_ERROR_INIT;
+	int rv = blx__salvage_group(&rebuild->old, group, &replica, &why);
+
+	if (rv == BLX_ECORRUPT) {
+		return 0;
+	}
+	if (rv == 0 && replica.image != NULL) {
+		rv = blx__set_aside_write(
+			rebuild->env->files, rebuild->dir, group, replica.image, &why);
+	}
+	blx__salvage_finish(&replica);
+	return rv == 0 ? 0
+		       : blx__error_set(error, rv,
+				 "rebuild: cannot keep a copy of the replica of group %u, so it is "
+				 "not emptied: %s",
+				 group, why.message);
+}
+
 static int remove_snapshots(const struct rebuild *rebuild, unsigned group, blx_error *error)
 {
 	BLX__CLEANUP_FREE char *dir = blx__snapshot_dir_path(rebuild->dir, group);
@@ -188,7 +213,8 @@ static int empty_state(struct rebuild *rebuild, unsigned group, const struct blx
 		}
 		meta.floor = last;
 		meta.floor.other_voter = is_committed ? other : 0;
-		rv = group == BLX__SYSTEM_GROUP ? keep_keys(rebuild, error) : 0;
+		rv = set_aside(rebuild, group, error);
+		rv = rv == 0 && group == BLX__SYSTEM_GROUP ? keep_keys(rebuild, error) : rv;
 	}
 	if (rv == 0 && last.index != 0) {
 		rv = blx__emptied_write(rebuild->wal, group, meta.floor, error);
@@ -223,11 +249,15 @@ static int rebuild_locked(struct rebuild *rebuild, blx_error *error)
 			rebuild->dir);
 	}
 	rv = rv != 0 ? rv : open_wal(rebuild, error);
+	rv = rv != 0 ? rv
+		     : blx__salvage_open_locked(rebuild->env, rebuild->dir, &rebuild->identity,
+			       &rebuild->old, error);
 	for (i = 0; rv == 0 && i < BLX__GROUPS_MAX; i++) {
 		if (file.has_all_groups || file.group == i) {
 			rv = empty_group(rebuild, i, error);
 		}
 	}
+	blx__salvage_close(&rebuild->old);
 	blx__wal_close_sync(rebuild->wal);
 	return rv != 0 ? rv : blx__private_remove(files, rebuild->dir, BLX__DIVERGED_FILE, error);
 }

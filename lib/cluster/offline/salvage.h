@@ -36,6 +36,9 @@ struct blx__salvage_dir {
  * no member. BLX_ECORRUPT: neither its identity nor its log can be read. */
 int blx__salvage_open(
 	struct blx__env *env, const char *path, struct blx__salvage_dir *ret_dir, blx_error *error);
+/* The same for a caller that has read the identity, and holds the member's lock. */
+int blx__salvage_open_locked(struct blx__env *env, const char *path,
+	const struct blx__identity *identity, struct blx__salvage_dir *ret_dir, blx_error *error);
 void blx__salvage_close(struct blx__salvage_dir *dir);
 
 /* What a member has of one group. */

@@ -434,6 +434,20 @@ int blx__salvage_open(
 	return 0;
 }
 
+int blx__salvage_open_locked(struct blx__env *env, const char *path,
+	const struct blx__identity *identity, struct blx__salvage_dir *ret_dir, blx_error *error)
+{
+	struct blx__salvage_dir dir = {.env = env, .path = path, .identity = *identity};
+	int rv = read_wal(&dir, error);
+
+	if (rv != 0) {
+		blx__salvage_close(&dir);
+		return rv;
+	}
+	*ret_dir = dir;
+	return 0;
+}
+
 void blx__salvage_close(struct blx__salvage_dir *dir)
 {
 	if (dir->log != NULL) {

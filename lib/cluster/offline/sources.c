@@ -3,6 +3,7 @@
 
 #include "cluster/offline/fold.h"
 #include "cluster/offline/say.h"
+#include "cluster/snapshot/set_aside.h"
 #include "cluster/snapshot/snapshot.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
@@ -24,6 +25,7 @@ struct group {
 	const struct member *member;  /* that has it; NULL: none has a replica */
 	struct blx__io_floor reached; /* the newest entry that any member has had */
 	const struct member *doubter; /* whose damaged log may have had more; NULL: none */
+	bool is_set_aside;            /* best is from before a rebuild, and has no voters */
 	uint64_t skipped;             /* the number of entries in the holes of best.image */
 };
 
@@ -53,8 +55,9 @@ static bool is_above(struct blx__io_floor entry, const struct blx__image *image)
 		entry, blx__image_meta(image)->term, blx__image_meta(image)->index);
 }
 
-/* Takes over the replica. Logs that end with the same entry are equal. */
-static void offer(struct group *group, const struct member *member, struct blx__salvage *replica)
+/* Takes over the replica, and returns whether it is the best. Logs that end with the same entry are
+ * equal. */
+static bool offer(struct group *group, const struct member *member, struct blx__salvage *replica)
 {
 	const struct blx__image_meta *meta = blx__image_meta(replica->image);
 
@@ -63,9 +66,10 @@ static void offer(struct group *group, const struct member *member, struct blx__
 		blx__salvage_finish(&group->best);
 		group->best = *replica;
 		group->member = member;
-	} else {
-		blx__salvage_finish(replica);
+		return true;
 	}
+	blx__salvage_finish(replica);
+	return false;
 }
 
 /* Another member may have what is damaged here. */
@@ -93,7 +97,7 @@ static int read_group(struct blx__sources *sources, struct member *member,
 	} else if (replica.image != NULL) {
 		member->has_replica[number] = !replica.is_in_doubt;
 		group->doubter = replica.is_in_doubt ? member : group->doubter;
-		offer(group, member, &replica);
+		(void)offer(group, member, &replica);
 	}
 	return rv;
 }
@@ -245,6 +249,59 @@ static int read_path(struct blx__sources *sources, const char *path, blx_error *
 	dir.skips_damage = sources->skips_damage;
 	rv = read_member(sources, &dir, error);
 	blx__salvage_close(&dir);
+	return rv;
+}
+
+struct search {
+	struct blx__sources *sources;
+	const struct member *member;
+	blx_error error;
+};
+
+/* Such a replica may have diverged, so it gives way to any other that has come as far. */
+static void offer_set_aside(const char *name, unsigned number, void *data)
+{
+	struct search *search = data;
+	struct blx__sources *sources = search->sources;
+	struct group *group = &sources->groups[number];
+	BLX__CLEANUP_FREE char *path = blx__strjoin(search->member->path, "/", name);
+	struct blx__snapshot_ctl ctl = {.files = sources->env->files};
+	struct blx__salvage replica = {0};
+	blx_error why = BLX_ERROR_INIT;
+	int rv = path != NULL ? blx__snapshot_load(path, &ctl, &replica.image, NULL, &why)
+			      : blx__error_set(&why, BLX_ENOMEM, "recover: out of memory");
+
+	rv = rv != 0 ? rv
+		     : check_cluster(
+			       sources, path, blx__image_meta(replica.image)->cluster_id, &why);
+	if (rv == 0) {
+		replica.snapshot_index = blx__image_meta(replica.image)->index;
+		replica.last_index = replica.upto_index = replica.snapshot_index;
+		group->is_set_aside = offer(group, search->member, &replica) || group->is_set_aside;
+		return;
+	}
+	blx__salvage_finish(&replica);
+	if (rv == BLX_ECORRUPT || rv == BLX_EIO || rv == BLX_ECLUSTER) {
+		blx__say(&sources->damages, "  %s\n", why.message);
+	} else {
+		blx__error_copy(&search->error, &why);
+	}
+}
+
+static int read_set_aside(struct blx__sources *sources, blx_error *error)
+{
+	struct search search = {.sources = sources, .error = BLX_ERROR_INIT};
+	int rv = 0;
+
+	for (size_t i = 0; rv == 0 && i < sources->count; i++) {
+		search.member = &sources->members[i];
+		rv = blx__set_aside_list(
+			sources->env->files, search.member->path, offer_set_aside, &search, error);
+	}
+	if (rv == 0 && search.error.code != 0) {
+		blx__error_copy(error, &search.error);
+		return search.error.code;
+	}
 	return rv;
 }
 
@@ -433,6 +490,7 @@ int blx__sources_read(struct blx__env *env, const char *const *paths, size_t cou
 	for (i = 0; rv == 0 && i < count; i++) {
 		rv = read_path(sources, paths[i], error);
 	}
+	rv = rv != 0 ? rv : read_set_aside(sources, error);
 	rv = rv != 0 ? rv : fold(sources, error);
 	if (rv != 0) {
 		blx__sources_destroy(sources);
@@ -535,6 +593,15 @@ static void say_groups(const struct blx__sources *sources, struct blx__buf *buf)
 		if (group->member == NULL) {
 			continue;
 		}
+		if (group->is_set_aside) {
+			blx__say(buf,
+				"  group %u: from %s before its rebuild, log index %" PRIu64
+				", term %" PRIu64 ": may be behind\n",
+				i, group->member->identity.name, group->best.last_index,
+				blx__image_meta(group->best.image)->term);
+			are_whole = false;
+			continue;
+		}
 		blx__say(buf,
 			"  group %u: from %s, log index %" PRIu64 ", term %" PRIu64
 			"; %u of %u voters were read: %s\n",
@@ -573,7 +640,8 @@ void blx__sources_describe(const struct blx__sources *sources, struct blx__buf *
 		"cluster %s, revision %" PRIu64 ", %" PRIu64 " keys, log index %" PRIu64
 		", term %" PRIu64 "\n",
 		id, meta->revision, blx__image_items(sources->image), meta->index, meta->term);
-	if (sources->count == 1 && !sources->is_folded) {
+	if (sources->count == 1 && !sources->is_folded &&
+		!sources->groups[BLX__SYSTEM_GROUP].is_set_aside) {
 		say_member(&sources->groups[BLX__SYSTEM_GROUP], buf);
 	} else if (sources->count > 0) {
 		say_groups(sources, buf);

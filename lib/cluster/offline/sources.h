@@ -3,6 +3,7 @@
  * The sources of a recovery: the data directories of stopped members, and at most one snapshot
  * file. Each group is taken from the directory with its newest log, as an election would choose it.
  * A file alone is the system group. Beside directories it is a backup, for slots that they lack.
+ * A replica that a rebuild has set aside counts if it is newer than all others of its group.
  * The order of the sources does not change the result. Offline and blocking.
  */
 #ifndef BLX_OFFLINE_SOURCES_H
