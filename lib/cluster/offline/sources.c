@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/offline/sources.h"
 
-#include "cluster/offline/fold.h"
 #include "cluster/offline/say.h"
+#include "cluster/offline/sources_impl.h"
 #include "cluster/snapshot/set_aside.h"
-#include "cluster/snapshot/snapshot.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "store/machine/shard/ledger.h"
@@ -13,39 +12,6 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-
-struct member {
-	const char *path; /* borrowed */
-	struct blx__identity identity;
-	bool has_replica[BLX__GROUPS_MAX]; /* and it is known how far that had got */
-};
-
-struct group {
-	struct blx__salvage best;
-	const struct member *member;  /* that has it; NULL: none has a replica */
-	struct blx__io_floor reached; /* the newest entry that any member has had */
-	const struct member *doubter; /* whose damaged log may have had more; NULL: none */
-	bool is_set_aside;            /* best is from before a rebuild, and has no voters */
-	uint64_t skipped;             /* the number of entries in the holes of best.image */
-};
-
-struct blx__sources {
-	struct blx__env *env;
-	const char *file;                           /* borrowed; NULL: none */
-	struct blx__image *saved;                   /* owned: the content of that file */
-	enum blx__snapshot_consistency consistency; /* of that file */
-	struct blx__image *image;                   /* owned */
-	bool skips_damage;
-	bool has_damaged_log;
-	bool is_folded;          /* the cluster had shards */
-	bool is_primary;         /* it was neither demoted nor a follower */
-	struct blx__buf damages; /* a line for each replica that cannot be read */
-	blx_error system_error;  /* why a replica of the system group cannot be read */
-	struct blx__fold_report report;
-	struct group groups[BLX__GROUPS_MAX];
-	size_t count;
-	struct member members[];
-};
 
 /* ---- reading -------------------------------------------------------------------- */
 
@@ -307,8 +273,7 @@ static int read_set_aside(struct blx__sources *sources, blx_error *error)
 
 /* ---- folding -------------------------------------------------------------------- */
 
-/* Returns how many voters of the group have given a replica. */
-static unsigned voters_read(const struct blx__sources *sources, unsigned number)
+unsigned blx__sources_voters_read(const struct blx__sources *sources, unsigned number)
 {
 	const struct blx__voters *voters = &sources->groups[number].best.voters;
 	unsigned count = 0;
@@ -329,13 +294,12 @@ static bool is_behind(const struct group *group)
 	return group->member != NULL && is_above(group->reached, group->best.image);
 }
 
-/* The newest log of a majority has all committed entries (dissertation 3.6.1). */
-static bool is_whole(const struct blx__sources *sources, unsigned number)
+bool blx__sources_is_whole(const struct blx__sources *sources, unsigned number)
 {
 	const struct group *group = &sources->groups[number];
 
 	return !is_behind(group) && group->skipped == 0 &&
-	       2 * voters_read(sources, number) > group->best.voters.count;
+	       2 * blx__sources_voters_read(sources, number) > group->best.voters.count;
 }
 
 /* Only the system group has the map. */
@@ -401,7 +365,7 @@ static void say_losses_of(struct blx__sources *sources, unsigned number)
 			"  group %u lacks writes: it ends at index %" PRIu64
 			", and a damaged or dropped replica had reached index %" PRIu64 "\n",
 			number, blx__image_meta(best->image)->index, group->reached.index);
-	} else if (group->doubter != NULL && !is_whole(sources, number)) {
+	} else if (group->doubter != NULL && !blx__sources_is_whole(sources, number)) {
 		blx__say(losses,
 			"  group %u may lack writes: the records that the log of %s has lost may "
 			"have "
@@ -443,7 +407,7 @@ static int fold(struct blx__sources *sources, blx_error *error)
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
 		skip_damage(&sources->groups[i]);
 		input.images[i] = sources->groups[i].best.image;
-		input.is_whole[i] = is_whole(sources, i);
+		input.is_whole[i] = blx__sources_is_whole(sources, i);
 	}
 	if (sources->count == 0) {
 		input.images[BLX__SYSTEM_GROUP] = sources->saved;
@@ -535,133 +499,4 @@ bool blx__sources_are_of_a_primary(const struct blx__sources *sources)
 const struct blx__buf *blx__sources_losses(const struct blx__sources *sources)
 {
 	return &sources->report.losses;
-}
-
-/* ---- the plan ------------------------------------------------------------------- */
-
-static void say_damaged(const struct blx__salvage *salvage, struct blx__buf *buf)
-{
-	if (salvage->is_altered) {
-		blx__say(buf, "  The newest snapshot is damaged, but its content has the right "
-			      "hash, so nothing is lost by that.\n");
-	}
-	if (salvage->damaged_index == 0) {
-		return;
-	}
-	blx__say(buf, "  The newest snapshot, at index %" PRIu64 ", is damaged or missing; %s.\n",
-		salvage->damaged_index,
-		salvage->snapshot_index != 0 ? "this is an older one"
-					     : "the log is read from its start");
-	if (salvage->upto_index < salvage->last_index) {
-		blx__say(buf,
-			"  The log does not reach back to it: the entries after index %" PRIu64
-			" are lost. Another member may have them.\n",
-			salvage->upto_index);
-	} else {
-		blx__say(buf, "  The log reaches back to it, so nothing is lost by that.\n");
-	}
-}
-
-static void say_member(const struct group *group, struct blx__buf *buf)
-{
-	const struct blx__salvage *salvage = &group->best;
-
-	blx__say(buf,
-		"  what is left of member %s (id %" PRIu64 "): its snapshot at index %" PRIu64
-		" and its log up to %" PRIu64 ".\n"
-		"%s"
-		"  Which of the last entries were committed cannot be known\n"
-		"  from one member: writes that were never acknowledged may be among them, "
-		"and writes that\n"
-		"  were acknowledged are missing if this member did not have them.\n",
-		group->member->identity.name, group->member->identity.id, salvage->snapshot_index,
-		salvage->last_index,
-		salvage->upto_index == salvage->last_index && !salvage->is_in_doubt
-			? "  All entries of the log are included.\n"
-			: "");
-	say_damaged(salvage, buf);
-}
-
-static void say_groups(const struct blx__sources *sources, struct blx__buf *buf)
-{
-	bool are_whole = true;
-	unsigned i;
-
-	for (i = 0; i < BLX__GROUPS_MAX; i++) {
-		const struct group *group = &sources->groups[i];
-
-		if (group->member == NULL) {
-			continue;
-		}
-		if (group->is_set_aside) {
-			blx__say(buf,
-				"  group %u: from %s before its rebuild, log index %" PRIu64
-				", term %" PRIu64 ": may be behind\n",
-				i, group->member->identity.name, group->best.last_index,
-				blx__image_meta(group->best.image)->term);
-			are_whole = false;
-			continue;
-		}
-		blx__say(buf,
-			"  group %u: from %s, log index %" PRIu64 ", term %" PRIu64
-			"; %u of %u voters were read: %s\n",
-			i, group->member->identity.name, blx__image_meta(group->best.image)->index,
-			blx__image_meta(group->best.image)->term, voters_read(sources, i),
-			group->best.voters.count,
-			is_whole(sources, i) ? "complete" : "may be behind");
-		say_damaged(&group->best, buf);
-		are_whole = are_whole && is_whole(sources, i);
-	}
-	blx__say(buf, "  Writes that were never acknowledged may be included.\n");
-	if (!are_whole) {
-		blx__say(buf,
-			"  A group that is behind lacks acknowledged writes, and its parts of "
-			"transactions\n  over groups. Give the directory of every member that "
-			"is left.\n");
-	}
-}
-
-void blx__sources_describe(const struct blx__sources *sources, struct blx__buf *buf)
-{
-	const struct blx__fold_report *report = &sources->report;
-	const struct blx__image_meta *meta = blx__image_meta(sources->image);
-	char id[BLX__CLUSTER_ID_TEXT];
-	size_t i;
-
-	blx__cluster_id_text(meta->cluster_id, id);
-	blx__say(buf, "source: ");
-	for (i = 0; i < sources->count; i++) {
-		blx__say(buf, "%s, ", sources->members[i].path);
-	}
-	if (sources->file != NULL) {
-		blx__say(buf, "%s, ", sources->file);
-	}
-	blx__say(buf,
-		"cluster %s, revision %" PRIu64 ", %" PRIu64 " keys, log index %" PRIu64
-		", term %" PRIu64 "\n",
-		id, meta->revision, blx__image_items(sources->image), meta->index, meta->term);
-	if (sources->count == 1 && !sources->is_folded &&
-		!sources->groups[BLX__SYSTEM_GROUP].is_set_aside) {
-		say_member(&sources->groups[BLX__SYSTEM_GROUP], buf);
-	} else if (sources->count > 0) {
-		say_groups(sources, buf);
-	}
-	if (sources->consistency == BLX__SNAPSHOT_STALE) {
-		blx__say(buf,
-			"  %s is a stale backup: it may also lack writes from before it was "
-			"saved.\n",
-			sources->file);
-	}
-	blx__buf_append(buf, sources->damages.data, sources->damages.len);
-	if (report->committed + report->aborted > 0) {
-		blx__say(buf, "  Prepared parts of transactions: %u committed, %u aborted.\n",
-			report->committed, report->aborted);
-	}
-	if (report->rescued > 0 || (sources->count > 0 && sources->file != NULL)) {
-		blx__say(buf,
-			"  %" PRIu64
-			" keys of lost slots are taken from older copies: from a backup, "
-			"or left by a move.\n",
-			report->rescued);
-	}
 }

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What sources.c has read, for sources_plan.c. */
+#ifndef BLX_OFFLINE_SOURCES_IMPL_H
+#define BLX_OFFLINE_SOURCES_IMPL_H
+
+#include "cluster/offline/fold.h"
+#include "cluster/offline/sources.h"
+#include "cluster/snapshot/snapshot.h"
+
+struct member {
+	const char *path; /* borrowed */
+	struct blx__identity identity;
+	bool has_replica[BLX__GROUPS_MAX]; /* and it is known how far that had got */
+};
+
+struct group {
+	struct blx__salvage best;
+	const struct member *member;  /* that has it; NULL: none has a replica */
+	struct blx__io_floor reached; /* the newest entry that any member has had */
+	const struct member *doubter; /* whose damaged log may have had more; NULL: none */
+	bool is_set_aside;            /* best is from before a rebuild, and has no voters */
+	uint64_t skipped;             /* the number of entries in the holes of best.image */
+};
+
+struct blx__sources {
+	struct blx__env *env;
+	const char *file;                           /* borrowed; NULL: none */
+	struct blx__image *saved;                   /* owned: the content of that file */
+	enum blx__snapshot_consistency consistency; /* of that file */
+	struct blx__image *image;                   /* owned */
+	bool skips_damage;
+	bool has_damaged_log;
+	bool is_folded;          /* the cluster had shards */
+	bool is_primary;         /* it was neither demoted nor a follower */
+	struct blx__buf damages; /* a line for each replica that cannot be read */
+	blx_error system_error;  /* why a replica of the system group cannot be read */
+	struct blx__fold_report report;
+	struct group groups[BLX__GROUPS_MAX];
+	size_t count;
+	struct member members[];
+};
+
+/* Returns how many voters of the group have given a replica. */
+unsigned blx__sources_voters_read(const struct blx__sources *sources, unsigned number);
+
+/* The newest log of a majority has all committed entries (dissertation 3.6.1). */
+bool blx__sources_is_whole(const struct blx__sources *sources, unsigned number);
+
+#endif
