@@ -143,7 +143,7 @@ def value_of(row: Json) -> Json:
     if kind == "ports":
         return {"type": ["object", "string"], "maxProperties": row["max"],
                 "propertyNames": {"maxLength": 15, "pattern": "^(?=.*[a-z])[a-z0-9]+(-[a-z0-9]+)*$"},
-                "additionalProperties": {"type": ["integer", "string"], "minimum": 1, "maximum": 65535,
+                "additionalProperties": {"type": ["integer", "string"], "minimum": 0, "maximum": 65535,
                                          "pattern": f"{QUANTITIES[0][0]}|^auto$"}}
     items = {"maxItems": row["max"], "items": {"type": SCALAR, "maxLength": row["bytes"]}}
     if kind == "command":

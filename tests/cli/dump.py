@@ -156,6 +156,13 @@ class Dump(WithMember):
         for entry in (*spelled_out["services"].values(), *spelled_out["vms"].values()):
             if "on" in entry:
                 entry["constraints"] = [{"kind": "node", "values": entry.pop("on")}, *entry.get("constraints", [])]
+            options = entry.get("file_options", {})
+            for sources in (entry.get("files", {}), entry.get("secrets", {})):
+                for name, source in sources.items():
+                    if isinstance(source, dict):
+                        sources[name] = source.pop("from")
+                        options[name] = ",".join(f"{key}={value}" for key, value in source.items())
+                        entry["file_options"] = options
         self.assertEqual(spelled_out, document)
         VALIDATOR.validate(document)
         self.assertEqual({part: set(entries) for part, entries in document.items()},
@@ -165,6 +172,31 @@ class Dump(WithMember):
         del state["settings"], document["settings"]
         self.assertEqual(self.apply(json.dumps(document), "--check")["changes"],
                          self.apply(json.dumps(state), "--check")["changes"])
+
+    def test_json_has_0_for_an_assigned_port(self):
+        one = {"command": ["/a", "${BLIXARD_PORT_HTTP}"], "ports": {"http": "auto"}}
+        self.apply(json.dumps({"services": {"auto-file": one, "auto-copies": one | {"copies": 0}}}))
+        self.blixard("svc", "define", "auto-option", "--ports", "http=auto")
+        self.blixard("svc", "define", "auto-json", "--ports", '{"http": "auto"}')
+        self.blixard("deploy", "define", "auto-deploy", "--copies", "0", "--ports", '{"http": "auto"}', "--", "/a")
+        services, deployments = ("auto-file", "auto-option", "auto-json"), ("auto-copies", "auto-deploy")
+        for name in services:
+            self.addCleanup(self.blixard, "svc", "rm", name)
+            self.assertEqual(json.loads(self.blixard("kv", "get", f"/:services/{name}").out)["ports"], {"http": 0})
+            self.blixard("svc", "set", name, "--ports", json.dumps(self.json("svc", "show", name)["ports"]))
+        for name in deployments:
+            self.addCleanup(self.blixard, "deploy", "rm", name)
+            self.assertNotIn('"auto"', self.blixard("kv", "get", f"/:deployments/{name}").out)
+        text, document = self.blixard("dump").out, self.json("dump")
+        VALIDATOR.validate(document)
+        for name in services + deployments:
+            self.assertEqual(document["services"][name]["ports"], {"http": 0})
+            self.assertEqual(yaml.safe_load(text)["services"][name]["ports"], {"http": "auto"})
+        for file in (text, json.dumps(document)):
+            self.assertEqual(self.apply(file)["changes"], [])
+        refusal = self.apply("services: {a: {ports: {http: 0}}}", "--check", code=2)
+        self.assertIn("or auto", refusal["problems"][0]["message"])
+        self.assertIn('or "auto"', self.blixard("svc", "define", "a", "--ports", "http=0", code=2).err)
 
     def test_what_a_file_cannot_have_is_named(self):
         self.blixard("kv", "put", "/:services/relative", '{"command": ["sh"]}')

@@ -142,18 +142,13 @@ def _is_ready(fields: Json) -> bool:
     return bool(is_ready.value)
 
 
-def _ports_of(fields: Json) -> dict[str, int]:
-    return {name: number if isinstance(number, int) else fields["assigned_ports"].get(name, 0)
-            for name, number in fields["ports"].items()}
-
-
 def service_of(name: str, revision: int, fields: Json) -> Service:
     kind, _, driver = fields["manager"].partition(":")
     return Service(name, revision, fields, **_placed(fields, "node"), unit=fields["unit"],
                    command=tuple(fields["command"]), driver=driver if kind == "driver" else None,
                    shared=fields["shared"], migration=fields["migration"] or None,
                    ready=_is_ready(fields), address=fields["address"] or None,
-                   ports=_ports_of(fields), after=tuple(fields["after"]),
+                   ports=fields["ports"], after=tuple(fields["after"]),
                    colocation=fields["colocation"] or None)
 
 

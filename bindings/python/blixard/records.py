@@ -182,7 +182,7 @@ class Service(_Placed):
     migration: str | None  #: the id of the migration in progress
     ready: bool = False  #: by the last report of its host, which may be lost since
     address: str | None = None  #: its floating address
-    #: fixed or assigned numbers; 0: "auto", and not assigned yet
+    #: 0: "auto", and `fields["assigned_ports"]` has the number
     ports: Mapping[str, int] = field(default_factory=dict, hash=False)
     after: tuple[str, ...] = ()
     colocation: str | None = None

@@ -179,7 +179,7 @@ int blx_apply_format(blx_apply *apply, int format, const char **ret_text, blx_er
 	}
 	free(apply->text);
 	apply->text = NULL;
-	document = blx__dump_document(&apply->desired);
+	document = blx__dump_document(&apply->desired, format == BLX_APPLY_YAML);
 	/* Programs read the JSON, and find every constraint in one place there. */
 	if (format == BLX_APPLY_JSON) {
 		apply->text = blx__json_text_dump(document, JSON_INDENT(2));

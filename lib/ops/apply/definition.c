@@ -306,23 +306,24 @@ static json_t *list_read(
 	return list;
 }
 
+/* A record has 0 for "auto", and so has a dump in JSON. In YAML a 0 is a mistake. */
 static json_t *ports_read(struct reading *reading, const struct node *map)
 {
+	uint64_t min = reading->syntax->is_json ? 0 : 1;
 	json_t *ports = reading_made(reading, json_object());
 
 	for (size_t i = 0; i < map->count; i += 2) {
 		const char *text = blx__node_text(map->items[i + 1]);
 		bool is_auto = text != NULL && strcmp(text, "auto") == 0;
-		uint64_t number;
+		uint64_t number = 0;
 
-		if (!is_auto && (text == NULL || blx_parse_quantity(text, BLX_QUANTITY_COUNT, 1,
+		if (!is_auto && (text == NULL || blx_parse_quantity(text, BLX_QUANTITY_COUNT, min,
 							 UINT16_MAX, &number, NULL, NULL) != 0)) {
 			(void)reading_say(reading, BLX_EINVAL, map->items[i], "ports",
 				"%.40s: must be a number from 1 to 65535, or auto",
 				map->items[i]->text);
 		} else if (json_object_set_new(ports, map->items[i]->text,
-				   is_auto ? json_string(text)
-					   : json_integer((json_int_t)number)) != 0) {
+				   json_integer((json_int_t)number)) != 0) {
 			(void)reading_made(reading, NULL);
 		}
 	}

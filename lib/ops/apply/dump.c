@@ -278,7 +278,23 @@ static const struct section *parent_of(const struct section *section, const json
 						: section;
 }
 
-static json_t *entry_shown(struct desired *desired, const struct section *section, const char *name)
+/* Returns -1 if out of memory. */
+static int spell_for_people(json_t *fields)
+{
+	json_t *ports = json_object_get(fields, "ports");
+
+	for (void *at = json_object_iter(ports); at != NULL;
+		at = json_object_iter_next(ports, at)) {
+		if (json_integer_value(json_object_iter_value(at)) == 0 &&
+			json_object_iter_set_new(ports, at, json_string("auto")) != 0) {
+			return -1;
+		}
+	}
+	return blx__file_entries_show(fields);
+}
+
+static json_t *entry_shown(struct desired *desired, const struct section *section, const char *name,
+	bool is_for_people)
 {
 	const json_t *entry = json_object_get(blx__desired_section(desired, section), name);
 	json_t *typed = json_object_get(entry, "typed");
@@ -301,7 +317,7 @@ static json_t *entry_shown(struct desired *desired, const struct section *sectio
 		strcmp(unit + strlen(name), ".service") == 0) {
 		(void)json_object_del(fields, "unit");
 	}
-	shown = shape != NULL && fields != NULL && blx__file_entries_show(fields) == 0
+	shown = shape != NULL && fields != NULL && (!is_for_people || spell_for_people(fields) == 0)
 			? fields_shown(shape, fields)
 			: NULL;
 	json_decref(fields);
@@ -318,7 +334,8 @@ static json_t *part_of(json_t *document, const char *name)
 }
 
 /* Returns -1 if out of memory. */
-static int add_section(json_t *document, struct desired *desired, const struct section *section)
+static int add_section(json_t *document, struct desired *desired, const struct section *section,
+	bool is_for_people)
 {
 	json_t *entries = blx__desired_section(desired, section);
 	const char **names = blx__names_sorted(entries);
@@ -332,20 +349,21 @@ static int add_section(json_t *document, struct desired *desired, const struct s
 			parent_of(section, json_object_get(entries, names[i]));
 
 		rv = json_object_set_new(part_of(document, parent->name), names[i],
-			entry_shown(desired, section, names[i]));
+			entry_shown(desired, section, names[i], is_for_people));
 	}
 	free(names);
 	return rv;
 }
 
-json_t *blx__dump_document(struct desired *desired)
+json_t *blx__dump_document(struct desired *desired, bool is_for_people)
 {
 	json_t *document = json_pack("{s:O*}", "x-left-out", desired->left_out);
 
 	for (size_t i = 0; i < SECTIONS; i++) {
 		const struct section *section = &blx__apply_sections[i];
 
-		if (desired->entries[i] != NULL && add_section(document, desired, section) != 0) {
+		if (desired->entries[i] != NULL &&
+			add_section(document, desired, section, is_for_people) != 0) {
 			json_decref(document);
 			return NULL;
 		}

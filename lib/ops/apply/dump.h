@@ -10,7 +10,8 @@
 void blx__dump_add(struct desired *desired, const struct stored *stored);
 
 /* Returns the entries as a document: sorted, with units, and without fields that have their
- * default. NULL: out of memory. */
-json_t *blx__dump_document(struct desired *desired);
+ * default. is_for_people: with "auto" for a port, and mappings for the options of files; otherwise
+ * these fields have the one type that programs expect. NULL: out of memory. */
+json_t *blx__dump_document(struct desired *desired, bool is_for_people);
 
 #endif

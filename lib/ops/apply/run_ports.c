@@ -102,7 +102,7 @@ static bool search_add(struct search *search, const char *name, json_t *demand)
 	{
 		json_t *list;
 
-		if (!json_is_integer(port)) {
+		if (json_integer_value(port) == 0) {
 			continue; /* "auto" */
 		}
 		(void)snprintf(number, sizeof number, "%lld", (long long)json_integer_value(port));
@@ -223,7 +223,7 @@ static void search_judge(struct search *search, const struct step *step)
 	json_object_foreach(ports, name, port)
 	{
 		(void)snprintf(number, sizeof number, "%lld", (long long)json_integer_value(port));
-		if (json_is_integer(port) && step->section->record >= 0 &&
+		if (json_integer_value(port) != 0 && step->section->record >= 0 &&
 			search_judge_port(search, step, number)) {
 			return;
 		}

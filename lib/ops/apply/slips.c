@@ -365,7 +365,8 @@ static bool has_auto_port(const struct node *definition)
 	bool has = ports != NULL && strstr(ports->text, "=auto") != NULL;
 
 	for (size_t i = 1; ports != NULL && i < ports->count; i += 2) {
-		has = has || strcmp(ports->items[i]->text, "auto") == 0;
+		has = has || strcmp(ports->items[i]->text, "auto") == 0 ||
+		      strcmp(ports->items[i]->text, "0") == 0;
 	}
 	return has;
 }

@@ -322,7 +322,7 @@ static int verdict_of(struct search *search, const char *name, const blx_record 
 	return blx__verdicts_of_record(&search->verdicts, record, flags, NULL);
 }
 
-/* Returns the ports with their fixed or assigned numbers. One that has no number yet stays "auto".
+/* Returns the ports with their fixed or assigned numbers. One that has no number yet stays 0.
  * NULL: out of memory. */
 static json_t *numbers_of(const blx_record *record)
 {
@@ -334,7 +334,7 @@ static json_t *numbers_of(const blx_record *record)
 		at = json_object_iter_next(ports, at)) {
 		json_t *number;
 
-		if (json_is_integer(json_object_iter_value(at))) {
+		if (json_integer_value(json_object_iter_value(at)) != 0) {
 			continue;
 		}
 		assigned = assigned != NULL ? assigned : object_of(record, "assigned_ports");
@@ -370,7 +370,7 @@ static int instance_add(
 			   : fail_memory(search->error);
 	json_object_foreach(ports, port_name, port)
 	{
-		if (rv == 0 && json_is_integer(port)) {
+		if (rv == 0 && json_integer_value(port) != 0) {
 			rv = row_add(search, instance, record, verdict, port_name,
 				json_integer_value(port));
 		}

@@ -116,7 +116,7 @@ json_t *blx__summary_note_ports(
 		char *number = stpcpy(stpcpy(key, owner), ":");
 		json_t *rival;
 
-		if (len == 0 || len >= sizeof "65535") {
+		if (len == 0 || at[0] == '0' || len >= sizeof "65535") {
 			continue; /* "auto" */
 		}
 		memcpy(number, at, len);

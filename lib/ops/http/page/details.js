@@ -72,6 +72,9 @@ function dataOf({data = {}, data_nodes: nodes = []}) {
 	return `${data.path}, ${kind}${nodes.length > 0 ? `, current on ${nodes.join(", ")}` : ""}`;
 }
 
+const ports = record => pairs(Object.fromEntries(
+	Object.entries(record.ports ?? {}).map(([name, port]) => [name, port || "auto"])));
+
 async function service(view) {
 	const {kind, name} = view;
 	const record = await view.get("show", {kind, name});
@@ -89,7 +92,7 @@ async function service(view) {
 				"Copy of": link("deployments", record.copy_of),
 				...usageFacts(view, record.state === "Running" && {kind, name}),
 				Journal: node && logsLink(view, {kind, name})})),
-			h("div", {}, section("Definition", facts({Runs: runs(record), Ports: pairs(record.ports),
+			h("div", {}, section("Definition", facts({Runs: runs(record), Ports: ports(record),
 				"Assigned ports": pairs(record.assigned_ports),
 				Address: record.address, Check: check(record), Data: dataOf(record),
 				Parts: record.parts?.join(", "), ...needFacts(record)})), inputs(view, record))),

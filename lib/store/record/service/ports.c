@@ -18,6 +18,7 @@ static int by_name(const void *a, const void *b)
 	return strcmp(((const struct blx__port *)a)->name, ((const struct blx__port *)b)->name);
 }
 
+/* Another spelling of 0, which only input has. */
 static bool is_auto(const json_t *number)
 {
 	return json_string_length(number) == strlen("auto") &&
@@ -42,8 +43,9 @@ const char *blx__ports_read(
 			       "a "
 			       "letter";
 		}
-		if (!is_auto(number) && (json_integer_value(number) < 1 ||
-						json_integer_value(number) > UINT16_MAX)) {
+		if (!is_auto(number) &&
+			(!json_is_integer(number) || json_integer_value(number) < 0 ||
+				json_integer_value(number) > UINT16_MAX)) {
 			return "numbers from 1 to 65535, or \"auto\"";
 		}
 		memcpy(ret_ports[count].name, name, strlen(name));
@@ -59,10 +61,8 @@ json_t *blx__ports_write(const struct blx__port *ports, size_t count)
 	json_t *object = json_object();
 
 	for (size_t i = 0; i < count; i++) {
-		json_t *number =
-			ports[i].number != 0 ? json_integer(ports[i].number) : json_string("auto");
-
-		if (json_object_set_new(object, ports[i].name, number) != 0) {
+		if (json_object_set_new(object, ports[i].name, json_integer(ports[i].number)) !=
+			0) {
 			json_decref(object);
 			return NULL;
 		}

@@ -109,21 +109,6 @@ static bool scan_next_name(struct blx__json_scan *scan, const char *last, char *
 	return blx__json_name(scan, &text) && text.len <= text.room && strcmp(last, to) < 0;
 }
 
-static bool scan_port_number(struct blx__json_scan *scan, struct blx__port *port)
-{
-	char word[WORD_SIZE];
-	int64_t number;
-
-	if (blx__json_next(scan) == '"') {
-		return scan_string(scan, word, sizeof word) && strcmp(word, "auto") == 0;
-	}
-	if (!scan_integer(scan, &number) || number < 1 || number > UINT16_MAX) {
-		return false;
-	}
-	port->number = (uint16_t)number;
-	return true;
-}
-
 static bool scan_ports(struct blx__json_scan *scan, struct blx__port *ports, size_t *count)
 {
 	bool more;
@@ -133,13 +118,16 @@ static bool scan_ports(struct blx__json_scan *scan, struct blx__port *ports, siz
 	}
 	for (; blx__json_enter(scan, '}', *count, &more) && more; ++*count) {
 		struct blx__port *port = &ports[*count];
+		int64_t number;
 
 		if (*count == BLX__PORTS_MAX ||
 			!scan_next_name(scan, *count > 0 ? port[-1].name : "", port->name,
 				sizeof port->name) ||
-			!blx__port_name_ok(port->name) || !scan_port_number(scan, port)) {
+			!blx__port_name_ok(port->name) || !scan_integer(scan, &number) ||
+			number < 0 || number > UINT16_MAX) {
 			return false;
 		}
+		port->number = (uint16_t)number;
 	}
 	return !scan->bad;
 }

@@ -233,8 +233,8 @@ static int parse_headers(const char *text, json_t **ret_value, blx_error *error)
 	return rv == BLX_ENOMEM ? 0 : rv;
 }
 
-static int parse_member(const struct blx__field *field, const char *key, const char *text,
-	json_t **ret_value, char *ret_warning, blx_error *error)
+/* People type "auto", and JSON has 0 for it. */
+static int parse_port(const char *text, json_t **ret_value, char *ret_warning, blx_error *error)
 {
 	static const char *const words[] = {"auto", NULL};
 	static const struct blx__field port = {.name = "port",
@@ -242,8 +242,19 @@ static int parse_member(const struct blx__field *field, const char *key, const c
 		.min = 1,
 		.max = UINT16_MAX,
 		.names = words};
-	const struct blx__field *member =
-		field->of != NULL ? blx__field_find(field->of, key) : &port;
+	int rv = parse_integer(&port, text, ret_value, ret_warning, error);
+
+	if (json_is_string(*ret_value)) {
+		json_decref(*ret_value);
+		*ret_value = json_integer(0);
+	}
+	return rv;
+}
+
+static int parse_member(const struct blx__field *field, const char *key, const char *text,
+	json_t **ret_value, char *ret_warning, blx_error *error)
+{
+	const struct blx__field *member = blx__field_find(field->of, key);
 	struct blx__span span = blx__span_of(text);
 
 	if (member == NULL) {
@@ -299,7 +310,8 @@ static int take_pair(const struct blx__field *field, struct blx__span pair, json
 		/* A shell completes the name of a directory with a slash. */
 		memcpy(text, rest.at,
 			rest.len - (is_path && rest.len > 1 && rest.at[rest.len - 1] == '/'));
-		rv = parse_member(field, key, text, &value, warning, error);
+		rv = field->of != NULL ? parse_member(field, key, text, &value, warning, error)
+				       : parse_port(text, &value, warning, error);
 	}
 	if (ret_warning != NULL && warning[0] != '\0') {
 		memcpy(ret_warning, warning, sizeof warning);

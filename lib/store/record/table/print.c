@@ -76,11 +76,7 @@ static void print_ports(struct printer *printer, const struct blx__port *ports, 
 	print_char(printer, '{');
 	for (size_t i = 0; i < count; i++) {
 		begin_item(printer, ports[i].name);
-		if (ports[i].number != 0) {
-			print_integer(printer, ports[i].number);
-		} else {
-			print_string(printer, "auto");
-		}
+		print_integer(printer, ports[i].number);
 	}
 	print_char(printer, '}');
 }

@@ -17,7 +17,7 @@ static const char service[] =
 	"\"constraints\":[{\"kind\":\"node\",\"values\":[\"n1\"]},{\"kind\":\"spread\",\"limit\":1}"
 	"],"
 	"\"command\":[\"/a\",\"\\u00e9\"],\"env\":{\"e\":\"\",\"x\":\"1\"},"
-	"\"ports\":{\"e\":80,\"f\":\"auto\",\"x\":65535},\"check\":{\"tcp\":\"e\",\"rise\":2}}";
+	"\"ports\":{\"e\":80,\"f\":0,\"x\":65535},\"check\":{\"tcp\":\"e\",\"rise\":2}}";
 
 static char *take_extra(const struct blx__record *table, char *record)
 {

@@ -39,12 +39,13 @@ Test(ports, their_order_does_not_matter)
 
 Test(health_check, an_invalid_value_is_kept_by_the_store_and_refused_in_a_definition)
 {
-	static const char *const texts[] = {"{'ports':[80]}", "{'ports':{'a':0}}",
-		"{'ports':{'a':65536}}", "{'ports':{'a':'80'}}", "{'ports':{'80':80}}",
-		"{'ports':{'':80}}", "{'ports':{'A':80}}", "{'ports':{'a-':80}}",
-		"{'ports':{'sixteen-letters1':80}}", "{'check':'yes'}", "{'check':{'htp':'/'}}",
-		"{'check':{'http':'healthz'}}", "{'check':{'http':'/a b'}}",
-		"{'check':{'http':'/a\\r\\nb'}}", "{'check':{'tcp':80}}", "{'check':{'every':-1}}",
+	static const char *const texts[] = {"{'ports':[80]}", "{'ports':{'a':-1}}",
+		"{'ports':{'a':null}}", "{'ports':{'a':65536}}", "{'ports':{'a':'80'}}",
+		"{'ports':{'80':80}}", "{'ports':{'':80}}", "{'ports':{'A':80}}",
+		"{'ports':{'a-':80}}", "{'ports':{'sixteen-letters1':80}}", "{'check':'yes'}",
+		"{'check':{'htp':'/'}}", "{'check':{'http':'healthz'}}",
+		"{'check':{'http':'/a b'}}", "{'check':{'http':'/a\\r\\nb'}}",
+		"{'check':{'tcp':80}}", "{'check':{'every':-1}}",
 		"{'check':{'headers':{'Host':'a\\r\\nB: c'}}}", "{'check':{'headers':{'A:':'b'}}}",
 		"{'check':{'headers':{'':'b'}}}", "{'check':{'headers':{'A':''}}}",
 		"{'check':{'headers':{'content-length':'1'}}}", "{'check':{'headers':['A: b']}}",
@@ -211,7 +212,7 @@ Test(health_check, it_is_typed_as_pairs)
 			"{'headers':{'Host':'a','Accept':'b, c'}}"},
 		{"check", "headers=Host", NULL}, {"check", "headers=[A: b, A: c]", NULL},
 		{"check", "headers=A b: c", NULL}, {"check.restart_after", "1m", "60000"},
-		{"ports", "a=auto", "{'a':'auto'}"}, {"ports", "a=0", NULL}, {"ports", "80", NULL},
+		{"ports", "a=auto", "{'a':0}"}, {"ports", "a=0", NULL}, {"ports", "80", NULL},
 		{"ports", "a=1,a=2", NULL}, {"ports", "A=1", NULL}, {"ports", "a=70000", NULL},
 		{"check", "tcp", NULL}, {"check", "http=", NULL}, {"check", "colour=red", NULL},
 		{"check", "command=/bin/a b", NULL}, {"check", "http=/,,fall=1", NULL}};

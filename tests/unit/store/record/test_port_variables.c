@@ -54,7 +54,10 @@ Test(port_variables, a_record_keeps_auto_apart_from_its_number)
 	char *text = blx__record_encode(blx__record_of(BLX_RECORD_SERVICE),
 		decoded("{" PORTS ",'check':{'http':'/'}}"), NULL);
 
-	cr_assert_not_null(strstr(text, quoted("'http':'auto'")), "%s", text);
+	cr_assert_not_null(strstr(text, quoted("'ports':{'admin-api':9000,'http':0}")), "%s", text);
+	cr_assert_eq(blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), text, strlen(text),
+			     &service, NULL),
+		0);
 	blx__free(text);
 	cr_assert_eq(blx__service_port(&service, "http"), 20123);
 	cr_assert_eq(blx__service_port(&service, "admin-api"), 9000);
@@ -136,7 +139,7 @@ Test(port_variables, what_cannot_work_is_refused_with_its_cause)
 Test(port_variables, a_cluster_with_older_members_refuses_auto)
 {
 	static const char key[] = ":services\0web";
-	static const char value[] = "{\"ports\":{\"a\":\"auto\",\"b\":80}}";
+	static const char value[] = "{\"ports\":{\"a\":0,\"b\":80}}";
 	const struct blx__txn_line put = {.kind = BLX__TXN_PUT,
 		.key = (const uint8_t *)key,
 		.key_len = sizeof key - 1,
