@@ -11,6 +11,7 @@
 #include "support/test.h"
 #include "support/txns.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static struct blx__key key;
@@ -119,6 +120,72 @@ Test(added, a_program_is_delivered_only_if_all_members_can_do_that)
 			BLX_EVERSION, "%zu", i);
 		cr_assert_eq(blx__added_check_put(&line, BLX__FORMAT_PROGRAMS, NULL), 0, "%zu", i);
 	}
+}
+
+Test(added, users_and_reloads_are_defined_only_if_all_members_know_them)
+{
+	static const char *const fields[] = {"\"user\":\"app\"", "\"reload\":true",
+		"\"reload_signal\":\"HUP\"", "\"reload_test\":[\"/bin/true\"]",
+		"\"file_options\":{\"a\":\"mode=0440\"}", "\"ports\":{\"a\":0}"};
+	static const char *const places[][3] = {{"/:services/app", "{", "}"},
+		{"/:deployments/app", "{\"versions\":[{\"template\":{", "}}]}"}};
+
+	for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+		for (size_t k = 0; k < sizeof places / sizeof places[0]; k++) {
+			struct blx__txn_line line;
+			char value[128];
+
+			(void)snprintf(value, sizeof value, "%s%s%s", places[k][1], fields[i],
+				places[k][2]);
+			line = line_of(places[k][0], value);
+			cr_assert_eq(
+				blx__added_check_put(&line, 5, NULL), BLX_EVERSION, "%s", value);
+			cr_assert_eq(blx__added_check_put(&line, 6, NULL), 0, "%s", value);
+		}
+	}
+}
+
+Test(added, fields_of_version_6_that_run_something_need_svc_before_it, .init = begin, .fini = end)
+{
+	static const char *const values[] = {"{\"user\":\"app\"}", "{\"reload\":true}",
+		"{\"reload_signal\":\"HUP\"}", "{\"reload_test\":[\"/bin/true\"]}",
+		"{\"file_options\":{\"a\":\"mode=0440\"}}",
+		"{\"program\":{\"url\":\"https://example.org/a\"}}"};
+	const struct blx__item *before = put("/:services/plain", "{}");
+
+	for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
+		const struct blx__item *after = put("/:services/app", values[i]);
+
+		for (uint32_t version = 5; version <= 6; version++) {
+			bool decides = false;
+
+			cr_assert_eq(blx__rule_decides_run(before, after, version, &decides), 0);
+			cr_assert(decides, "%s", values[i]);
+		}
+	}
+}
+
+#define COPY "\"copy_of\":\"app\",\"copy_digest\":1"
+
+Test(added, a_client_cannot_change_copy_base_once_all_members_know_it, .init = begin, .fini = end)
+{
+	static const char *const values[] = {"{" COPY ",\"copy_base\":3}", "{" COPY "}"};
+	struct blx__tree *first;
+	const struct blx__item *before = put("/:services/app.1", "{" COPY ",\"copy_base\":2}");
+
+	first = blx__tree_ref(tree);
+	for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
+		const struct blx__item *after = put("/:services/app.1", values[i]);
+
+		(void)put("/:config/version", "5");
+		cr_assert_eq(blx__rule_check(tree, NULL, before, after, NULL), 0);
+		(void)put("/:config/version", "6");
+		cr_assert_eq(blx__rule_check(tree, NULL, before, after, NULL), BLX_EPERM);
+	}
+	cr_assert_eq(blx__rule_check(tree, NULL, before,
+			     put("/:services/app.1", "{" COPY ",\"copy_base\":2}"), NULL),
+		0);
+	blx__tree_unref(first);
 }
 
 Test(added, a_job_has_arguments_and_retries_only_if_all_members_know_them)
