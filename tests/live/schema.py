@@ -504,6 +504,7 @@ def of_others():
     for verb in "promote", "demote", "monitor":
         both("drbd", verb, "all", code=2, lines=0)
     both("drbd", "fence-peer", code=2, lines=0)
+    both("exec", "none", "--", "true", code=4, lines=0)
     both("setup", "--dry-run", "--undo", "--name", ESC, code=2, lines=0)
 
 
