@@ -5,6 +5,7 @@
 #include "core/base/format.h"
 #include "core/base/mem.h"
 #include "store/kv/path.h"
+#include "store/record/rule/rule_v5.h"
 #include "store/record/service/definition.h"
 #include "store/record/deployment/deployment.h"
 #include "store/record/table/fields.h"
@@ -192,6 +193,7 @@ static int check_items(
 	size_t own_len;
 	void *before = NULL;
 	void *after = NULL;
+	uint32_t version;
 	int kind;
 	int rv;
 
@@ -228,6 +230,9 @@ static int check_items(
 	if (rv == 0 && new_item != NULL) {
 		rv = blx__rule_decode(kind, new_item, &after);
 	}
+	version = (uint32_t)blx__setting_of(change.tree, BLX__SETTING_VERSION);
+	blx__rule_hide_later_fields(kind, before, version);
+	blx__rule_hide_later_fields(kind, after, version);
 	if (rv == 0 && kind == BLX_RECORD_SERVICE) {
 		rv = blx__rule_check_copy(&change, before, after);
 		rv = rv != 0 ? rv : blx__rule_check_guest(&change, before, after);

@@ -16,14 +16,6 @@ static bool is_deployment(const struct change *change)
 	return blx__tree_child(change->tree, BLX__DEPLOYMENTS_DIR, change->name) != NULL;
 }
 
-/* Earlier members do not know the field, and all replicas must decide alike. */
-static bool changes_base(const struct change *change, const struct blx__service *before,
-	const struct blx__service *after)
-{
-	return before->copy_base != after->copy_base &&
-	       blx__setting_of(change->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_FILE_OPTIONS;
-}
-
 int blx__rule_check_copy(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after)
 {
@@ -36,7 +28,7 @@ int blx__rule_check_copy(const struct change *change, const struct blx__service 
 	}
 	if (before != NULL && blx__service_is_copy(before)) {
 		return blx__record_same_in(of, before, after, fields) &&
-				       !changes_base(change, before, after) &&
+				       before->copy_base == after->copy_base &&
 				       blx__defined_same(of, before, after)
 			       ? 0
 			       : blx__rule_redirect(change, "it is a copy of a deployment",

@@ -5,6 +5,7 @@
 #include "core/base/format.h"
 #include "store/kv/slots.h"
 #include "store/record/table/fields.h"
+#include "store/record/rule/rule_v5.h"
 #include "store/record/rule/run_fields.h"
 #include "store/record/table/same.h"
 
@@ -38,6 +39,8 @@ int blx__rule_decides_run(const struct blx__item *old_item, const struct blx__it
 	}
 	rv = blx__rule_decode(kind, old_item, &before);
 	rv = rv != 0 ? rv : blx__rule_decode(kind, new_item, &after);
+	blx__rule_hide_later_fields(kind, before, version);
+	blx__rule_hide_later_fields(kind, after, version);
 	*ret_decides = rv == 0 && !(is_strict ? blx__record_runs_same(kind, before, after)
 					      : runs_same_before(version, before, after));
 	blx__rule_free(kind, before);

@@ -145,7 +145,8 @@ Test(added, users_and_reloads_are_defined_only_if_all_members_know_them)
 	}
 }
 
-Test(added, fields_of_version_6_that_run_something_need_svc_before_it, .init = begin, .fini = end)
+Test(added, fields_that_run_something_need_svc_once_all_members_know_them, .init = begin,
+	.fini = end)
 {
 	static const char *const values[] = {"{\"user\":\"app\"}", "{\"reload\":true}",
 		"{\"reload_signal\":\"HUP\"}", "{\"reload_test\":[\"/bin/true\"]}",
@@ -160,16 +161,19 @@ Test(added, fields_of_version_6_that_run_something_need_svc_before_it, .init = b
 			bool decides = false;
 
 			cr_assert_eq(blx__rule_decides_run(before, after, version, &decides), 0);
-			cr_assert(decides, "%s", values[i]);
+			cr_assert_eq(decides, version == 6, "%s", values[i]);
 		}
 	}
 }
 
 #define COPY "\"copy_of\":\"app\",\"copy_digest\":1"
 
-Test(added, a_client_cannot_change_copy_base_once_all_members_know_it, .init = begin, .fini = end)
+Test(added, a_client_cannot_change_a_later_field_of_a_copy_once_all_know_it, .init = begin,
+	.fini = end)
 {
-	static const char *const values[] = {"{" COPY ",\"copy_base\":3}", "{" COPY "}"};
+	static const char *const values[] = {"{" COPY ",\"copy_base\":3}", "{" COPY "}",
+		"{" COPY ",\"copy_base\":2,\"user\":\"app\"}",
+		"{" COPY ",\"copy_base\":2,\"ports\":{\"a\":0}}"};
 	struct blx__tree *first;
 	const struct blx__item *before = put("/:services/app.1", "{" COPY ",\"copy_base\":2}");
 
