@@ -68,9 +68,14 @@ static void check_field(int kind, const struct blx__field *field)
 		return;
 	}
 	for (size_t i = 0; i < field->of->count; i++) {
-		(void)snprintf(name, sizeof name, "%s.%s", field->name, field->of->fields[i].name);
-		cr_assert_eq(needs_svc(kind, name), is_expected(&field->of->fields[i], name), "%s",
-			name);
+		struct blx__field member = field->of->fields[i];
+
+		if (field->since >
+			BLX__FORMAT_RUN_RIGHTS) { /* no member is older than its object */
+			member.since = field->since;
+		}
+		(void)snprintf(name, sizeof name, "%s.%s", field->name, member.name);
+		cr_assert_eq(needs_svc(kind, name), is_expected(&member, name), "%s", name);
 	}
 }
 
