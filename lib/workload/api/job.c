@@ -59,6 +59,12 @@ static int queue_run(struct order *order, struct blx__job *job, blx_error *error
 			"%d runs are queued, which is the limit; try again when one has started",
 			BLX__JOB_QUEUE_MAX);
 	}
+	if (run == NULL && !blx__job_args_fit(job, order->like)) {
+		return blx__error_set(error, BLX_EBUSY,
+			"the queued runs would have more than %zu bytes of arguments; try again "
+			"when a run has ended",
+			BLX__JOB_ARGS_BYTES_MAX);
+	}
 	if (run == NULL) {
 		run = blx__job_queue(job, BLX__RUN_BY_OPERATOR, blx__wall_ns());
 		run->args_count = order->like->args_count;

@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/job/args.h"
 
+#include "store/record/input/file_options.h"
 #include "store/record/service/unit_strings.h"
 #include "store/record/table/dict.h"
 #include "store/record/table/words.h"
 
 #include <stdio.h>
 #include <string.h>
+
+/* Of an ended run in JSON, without the contents of its strings. */
+#define RUN_BYTES  320
+
+#define FILES_WORD "${" BLX__FILES_VARIABLE "}"
 
 /* Returns the offset of the word; 0: no argument of the command is that word. */
 static size_t find_word(const char *words, size_t count)
@@ -85,6 +91,10 @@ const char *blx__run_args_fault(const struct blx__run *run, const struct blx__se
 	if (run->args_count == 0) {
 		return NULL;
 	}
+	if (memmem(run->args, sizeof run->args, FILES_WORD, strlen(FILES_WORD)) != NULL) {
+		return "an argument has " FILES_WORD
+		       ", which the host would replace; put that into the job's command";
+	}
 	if (!blx__command_takes_args(service)) {
 		return "the job takes no arguments; put the word " BLX__ARGS_WORD
 		       " into its command";
@@ -110,4 +120,42 @@ bool blx__run_insert_args(const struct blx__run *run, char words[BLX__COMMAND_SI
 	memcpy(words + at, run->args, len);
 	*count = *count - 1 + run->args_count;
 	return true;
+}
+
+/* ---- the size of the record ----------------------------------------------------- */
+
+static size_t escaped_bytes(const char *string)
+{
+	size_t bytes = 0;
+
+	for (const unsigned char *at = (const unsigned char *)string; *at != '\0'; at++) {
+		bytes += *at < ' ' ? strlen("\\u0000") : *at == '"' || *at == '\\' ? 2 : 1;
+	}
+	return bytes;
+}
+
+static size_t args_bytes(const struct blx__run *run)
+{
+	const char *word = run->args;
+	size_t bytes = 0;
+
+	for (size_t i = 0; i < run->args_count; i++, word = blx__words_next(word)) {
+		bytes += escaped_bytes(word) + strlen("\"\",");
+	}
+	return bytes;
+}
+
+size_t blx__run_bytes(const struct blx__run *run)
+{
+	return RUN_BYTES + escaped_bytes(run->node) + escaped_bytes(run->detail) + args_bytes(run);
+}
+
+bool blx__job_args_fit(const struct blx__job *job, const struct blx__run *further)
+{
+	size_t bytes = further != NULL ? args_bytes(further) : 0;
+
+	for (size_t i = 0; i < job->runs_count; i++) {
+		bytes += blx__run_has_ended(&job->runs[i]) ? 0 : args_bytes(&job->runs[i]);
+	}
+	return bytes <= BLX__JOB_ARGS_BYTES_MAX;
 }

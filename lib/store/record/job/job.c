@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "store/kv/path.h"
+#include "store/record/job/args.h"
 #include "store/record/table/label.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/table/types_impl.h"
@@ -151,6 +152,11 @@ int blx__job_check(const struct blx__job *job, blx_error *error)
 		return blx__error_set(
 			error, BLX_EINVAL, "a job: the states of its runs are impossible");
 	}
+	if (!blx__job_args_fit(job, NULL)) {
+		return blx__error_set(error, BLX_EINVAL,
+			"a job: the runs that have not ended have more than %zu bytes of arguments",
+			BLX__JOB_ARGS_BYTES_MAX);
+	}
 	return job->calendar[0] != '\0' ? check_calendar(job, error) : 0;
 }
 
@@ -275,23 +281,29 @@ bool blx__job_is_failing(const struct blx__job *job)
 
 /* The failure is kept in addition to the history, because a run that has just ended must stay for
  * those who wait for it. The longest history has no space for that, and loses its oldest other run.
- * A run that has just ended may be the oldest one, if later ones were stopped in the queue. */
+ * A run that has just ended may be the oldest one, if later ones were stopped in the queue.
+ * The history is shorter if its runs have too many bytes. */
 void blx__job_trim(struct blx__job *job)
 {
 	int64_t history = job->history > 0 ? job->history : BLX__JOB_HISTORY;
 	size_t failure = standing_failure(job);
 	int64_t surplus = -history;
+	size_t bytes = 0;
 	size_t kept = 0;
 
 	for (size_t i = 0; i < job->runs_count; i++) {
 		surplus += blx__run_has_ended(&job->runs[i]);
+		bytes += blx__run_bytes(&job->runs[i]);
 	}
 	for (size_t i = 0; i < job->runs_count; i++) {
 		bool stays = i == failure || !blx__run_has_ended(&job->runs[i]);
 
 		surplus -= i == failure && history < BLX__JOB_HISTORY_MAX;
-		if (stays || surplus-- <= 0 || job->runs[i].has_just_ended) {
+		if (stays || (surplus-- <= 0 && bytes <= BLX__JOB_RUNS_BYTES_MAX) ||
+			job->runs[i].has_just_ended) {
 			memmove(&job->runs[kept++], &job->runs[i], sizeof job->runs[0]);
+		} else {
+			bytes -= blx__run_bytes(&job->runs[i]);
 		}
 	}
 	job->runs_count = kept;

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Each invariant fails for a record or a step that breaks only that one. */
 #include "store/record/rule/invariants.h"
+
+#include "core/base/mem.h"
+#include "store/record/job/args.h"
 #include "support/test.h"
 
 #include <signal.h>
@@ -277,4 +280,34 @@ Test(invariants, a_job_without_free_numbers_aborts_nothing, .init = begin_job)
 	(void)blx__job_queue(&job, BLX__RUN_BY_OPERATOR, 0);
 	blx__job_assert_step(&stored, &job);
 	expect_job("numbers of runs increase");
+}
+
+Test(invariants, the_record_of_a_job_leaves_space_for_its_service)
+{
+	static char arg[1001];
+
+	job = (struct blx__job){.history = BLX__JOB_HISTORY_MAX, .last_run = INT32_MAX};
+	for (int i = 0; i < 2 * BLX__JOB_HISTORY_MAX; i++) {
+		struct blx__run *run = blx__job_queue(&job, BLX__RUN_BY_DEFINITION, INT64_MAX);
+		char *text;
+
+		memset(arg, i % 2 == 0 ? 'x' : '"', sizeof arg - 1);
+		cr_assert_eq(blx__run_set_args(run, (const char *[]){arg, NULL}, NULL), 0);
+		run->state = i == 0 ? BLX__RUN_FAILED : BLX__RUN_REPLACED;
+		run->started_at = run->ended_at = INT64_MAX;
+		run->token = INT32_MAX;
+		run->retried = BLX__JOB_RETRIES_MAX;
+		blx__job_trim(&job);
+		text = blx__record_encode(&blx__job_record, &job, NULL);
+		cr_assert(text != NULL && strlen(text) <= BLX__JOB_RUNS_BYTES_MAX);
+		blx__free(text);
+	}
+	cr_assert(job.runs_count > BLX__JOB_HISTORY && blx__job_is_failing(&job));
+	cr_assert_eq(job.runs[job.runs_count - 1].number, job.last_run);
+
+	for (size_t i = 0; i < BLX__JOB_QUEUE_MAX; i++) {
+		job.runs[i].state = BLX__RUN_QUEUED;
+		job.runs[i].args[0] = (char)('a' + i);
+	}
+	cr_assert(blx__job_has_valid_runs(&job) && blx__job_check(&job, NULL) == BLX_EINVAL);
 }

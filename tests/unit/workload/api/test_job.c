@@ -188,6 +188,20 @@ Test(job, runs_with_other_arguments_queue_behind_each_other)
 	cr_assert(!shows("'Queued'"));
 }
 
+Test(job, the_queue_limits_the_bytes_of_arguments)
+{
+	static char arg[1001];
+
+	one_says(&one, define("{'command': ['/bin/a', '${BLIXARD_ARGS}']}"), 0, "");
+	one_says(&one, run_with("x${BLIXARD_FILES}/a", NULL), BLX_EINVAL, "the host would replace");
+	memset(arg, '"', sizeof arg - 1);
+	for (arg[0] = '0'; arg[0] < '9'; arg[0]++) {
+		one_says(&one, run_with(arg, NULL), 0, "");
+	}
+	one_says(&one, run_with(arg, NULL), BLX_EBUSY, "bytes of arguments");
+	one_says(&one, run_with("short", NULL), 0, "");
+}
+
 Test(job, arguments_need_their_word_in_the_command)
 {
 	static char big[1024];
