@@ -2,7 +2,7 @@
 /*
  * The fields that make a host run something, and so take the right "svc". These are all fields in
  * the table of a service or a VM, except those whose row says HARMLESS. So a new field
- * has the stricter right by default. Pure.
+ * has the stricter right by default. The ports of a service count if one of them is "auto". Pure.
  */
 #ifndef BLX_RECORD_RUN_FIELDS_H
 #define BLX_RECORD_RUN_FIELDS_H

@@ -4,6 +4,7 @@
 
 #include "core/base/format.h"
 #include "store/record/table/fields.h"
+#include "store/record/table/structs.h"
 #include "support/test.h"
 
 #include <blixard/record.h>
@@ -88,4 +89,21 @@ Test(run_fields, exactly_the_fields_that_run_something_need_svc)
 			check_field(kinds[k], &record->fields[i]);
 		}
 	}
+}
+
+Test(run_fields, ports_need_svc_if_one_is_auto)
+{
+	static struct blx__service a = {.ports = {{"admin", 81}, {"http", 80}}, .ports_count = 2};
+	static struct blx__service b;
+
+	b = a;
+	b.ports[0].number = 82;
+	cr_assert(blx__record_runs_same(BLX_RECORD_SERVICE, &a, &b));
+	b.ports[1].number = 0;
+	cr_assert(!blx__record_runs_same(BLX_RECORD_SERVICE, &a, &b));
+	cr_assert(!blx__record_runs_same(BLX_RECORD_SERVICE, &b, &a));
+	a.ports[1].number = 0;
+	cr_assert(!blx__record_runs_same(BLX_RECORD_SERVICE, &a, &b));
+	a.ports[0].number = 82;
+	cr_assert(blx__record_runs_same(BLX_RECORD_SERVICE, &a, &b));
 }
