@@ -52,3 +52,9 @@ when a client deletes /:services/one
 then host a stores @1 @2 @3 for 2 s
 when a client deletes /:services/two
 then host a stores @1 @3 within 1 s
+
+# The hosts try each URL that a definition has for a program.
+given old is defined program {"sha256":"5555555555555555555555555555555555555555555555555555555555555555","url":"http://z/dead"} command ["./run"]
+then the report of a has "state":"Failed","service":"old" within 2 s
+given new is to run program {"sha256":"5555555555555555555555555555555555555555555555555555555555555555","url":"http://a/app"} command ["./run"]
+then new is ready within 5 s

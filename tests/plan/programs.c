@@ -25,10 +25,13 @@ static int op_want(struct blx__program_store *store, const struct blx__program_w
 
 	for (size_t i = 0; i < PROGRAMS; i++) {
 		programs->list[i].is_wanted = false;
+		programs->list[i].has_source = false;
 	}
 	for (size_t i = 0; i < count; i++) {
 		programs->list[index_of(wants[i].digest[0])].is_wanted = true;
 		programs->list[index_of(wants[i].digest[0])].is_only_kept = wants[i].is_only_kept;
+		programs->list[index_of(wants[i].digest[0])].has_source |=
+			strstr(wants[i].url, "dead") == NULL;
 	}
 	programs->is_whole = is_whole;
 	return 0;
@@ -70,8 +73,9 @@ static enum blx__program_phase next_phase(struct programs *programs, size_t i)
 		++programs->list[i].steps < DOWNLOAD_STEPS) {
 		return BLX__PROGRAM_FETCHING;
 	}
-	return programs->list[i].download == DOWNLOAD_FAILS ? BLX__PROGRAM_FAILED
-							    : BLX__PROGRAM_PRESENT;
+	return programs->list[i].download == DOWNLOAD_FAILS || !programs->list[i].has_source
+		       ? BLX__PROGRAM_FAILED
+		       : BLX__PROGRAM_PRESENT;
 }
 
 static void set_phase(struct programs *programs, size_t i, enum blx__program_phase phase)

@@ -21,7 +21,8 @@ struct programs {
 		enum blx__program_phase phase;
 		bool is_wanted;
 		bool is_only_kept;
-		unsigned steps; /* of its download */
+		bool has_source; /* it is wanted without a URL, or with one that lacks "dead" */
+		unsigned steps;  /* of its download */
 	} list[PROGRAMS];
 	bool is_whole;
 };

@@ -30,11 +30,13 @@
 #define CANNOT_GET       "its host cannot get the program: "
 
 struct program {
-	struct blx__program_need need; /* first */
-	int state;                     /* enum blx__delivery_state; -1: not known yet */
-	uint64_t since_ns;             /* from when it is fetched; 0: it is not */
-	uint64_t failed_ns;            /* of the error */
-	blx_error error;               /* of the state Failed */
+	struct blx__program_need need;           /* first */
+	const struct blx__program_need *sources; /* in the agent's sources; one for each URL */
+	size_t sources_count;
+	int state;          /* enum blx__delivery_state; -1: not known yet */
+	uint64_t since_ns;  /* from when it is fetched; 0: it is not */
+	uint64_t failed_ns; /* of the error */
+	blx_error error;    /* of the state Failed */
 	/* Nodes that report it, while this host has failed. A new one ends the store's back-off. */
 	size_t holders_count;
 	char holders[HOLDERS_MAX][BLX_NAME_SIZE];
@@ -44,6 +46,8 @@ struct blx__agent_programs {
 	struct blx__program_needs needs;
 	struct program *list; /* owned; sorted by SHA-256 */
 	size_t count;
+	struct blx__program_need *sources; /* owned; from blx__program_needs_list() */
+	size_t sources_count;
 	bool is_sent;          /* the store has the list */
 	bool is_whole;         /* as it was told */
 	bool is_due;           /* a state may have changed */
@@ -73,6 +77,7 @@ void blx__agent_programs_finish(struct blx__agent *agent)
 	if (agent->wanted != NULL) {
 		blx__program_needs_finish(&agent->wanted->needs);
 		blx__free(agent->wanted->list);
+		blx__free(agent->wanted->sources);
 		blx__free(agent->wanted);
 		agent->wanted = NULL;
 	}
@@ -94,29 +99,51 @@ static const struct program *program_find(
 }
 
 /* A failure says nothing about another URL, or about a program that was only kept. */
+static bool has_sources(
+	const struct program *program, const struct blx__program_need *sources, size_t count)
+{
+	bool is_same = program->need.level == sources->level && program->sources_count == count;
+
+	for (size_t i = 0; is_same && i < count; i++) {
+		is_same = strcmp(program->sources[i].program.url, sources[i].program.url) == 0;
+	}
+	return is_same;
+}
+
 static void list_renew(struct blx__agent_programs *wanted)
 {
-	BLX__CLEANUP_FREE struct blx__program_need *needs = NULL;
+	struct blx__program_need *needs;
 	struct program *list;
-	size_t count;
+	size_t count = 0;
+	size_t total;
 
-	if (blx__program_needs_list(&wanted->needs, &needs, &count) != 0) {
+	if (blx__program_needs_list(&wanted->needs, &needs, &total) != 0) {
 		return;
 	}
-	list = blx__calloc(count + 1, sizeof *list);
+	list = blx__calloc(total + 1, sizeof *list);
 	if (list == NULL) {
+		blx__free(needs);
 		wanted->needs.has_changed = true;
 		return;
 	}
-	for (size_t i = 0; i < count; i++) {
+	for (size_t i = 0, end = 0; i < total; i = end, count++) {
 		const struct program *known = program_find(wanted, needs[i].program.sha256);
-		bool is_same = known != NULL && known->need.level == needs[i].level &&
-			       strcmp(known->need.program.url, needs[i].program.url) == 0;
+		bool is_same;
 
-		list[i] = is_same ? *known : (struct program){.state = -1};
-		list[i].need = needs[i];
+		while (end < total &&
+			strcmp(needs[end].program.sha256, needs[i].program.sha256) == 0) {
+			end++;
+		}
+		is_same = known != NULL && has_sources(known, &needs[i], end - i);
+		list[count] = is_same ? *known : (struct program){.state = -1};
+		list[count].need = needs[i];
+		list[count].sources = &needs[i];
+		list[count].sources_count = end - i;
 		wanted->is_sent = wanted->is_sent && is_same;
 	}
+	blx__free(wanted->sources);
+	wanted->sources = needs;
+	wanted->sources_count = total;
 	wanted->is_sent = wanted->is_sent && count == wanted->count;
 	wanted->is_due = true;
 	blx__free(wanted->list);
@@ -128,7 +155,7 @@ static void list_send(struct blx__agent *agent, bool is_whole)
 {
 	struct blx__agent_programs *wanted = agent->wanted;
 	BLX__CLEANUP_FREE struct blx__program_want *wants =
-		blx__calloc(wanted->count + 1, sizeof *wants);
+		blx__calloc(wanted->sources_count + 1, sizeof *wants);
 	BLX__CLEANUP_FREE const char **nodes =
 		blx__calloc(wanted->count * HOLDERS_MAX + 1, sizeof *nodes);
 	size_t count = 0;
@@ -146,12 +173,14 @@ static void list_send(struct blx__agent *agent, bool is_whole)
 			for (size_t k = 0; k < program->holders_count; k++) {
 				nodes[i * HOLDERS_MAX + k] = program->holders[k];
 			}
-			wants[count++] =
-				(struct blx__program_want){.digest = program->need.program.sha256,
-					.url = program->need.program.url,
+			for (size_t k = 0; k < program->sources_count; k++) {
+				wants[count++] = (struct blx__program_want){
+					.digest = program->need.program.sha256,
+					.url = program->sources[k].program.url,
 					.nodes = &nodes[i * HOLDERS_MAX],
 					.nodes_count = program->holders_count,
 					.is_only_kept = level == BLX__NEED_KEPT};
+			}
 		}
 	}
 	wanted->is_sent = agent->programs->ops->want(agent->programs, wants, count, is_whole) == 0;

@@ -14,6 +14,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* All copies of a deployment have one need, so a further copy changes nothing for the host. */
+struct shared {
+	struct blx__list link;
+	struct blx__table_link by_need;
+	size_t references;
+	struct blx__program_need need;
+};
+
 /* A service or a deployment. */
 struct record {
 	struct blx__list link;
@@ -21,7 +29,7 @@ struct record {
 	uint8_t key[sizeof BLX__DEPLOYMENTS_DIR + BLX_NAME_SIZE];
 	size_t key_len;
 	size_t count;
-	struct blx__program_need needs[];
+	struct shared *needs[]; /* each is a reference */
 };
 
 /* The needs of one record, while it is read. */
@@ -37,6 +45,45 @@ void blx__program_needs_init(struct blx__program_needs *needs, const char *node)
 {
 	*needs = (struct blx__program_needs){.node = node, .has_changed = true};
 	blx__list_init(&needs->records);
+	blx__list_init(&needs->shared);
+}
+
+/* Returns a new reference. Needs are compared as memory. NULL: out of memory. */
+static struct shared *shared_acquire(
+	struct blx__program_needs *needs, const struct blx__program_need *need)
+{
+	uint64_t hash = blx__table_hash(need, sizeof *need);
+	struct blx__table_link *at = blx__table_find(&needs->by_need, hash);
+	struct shared *shared;
+
+	for (; at != NULL; at = blx__table_find_next(at)) {
+		shared = blx__container_of(at, struct shared, by_need);
+		if (memcmp((const char *)&shared->need, (const char *)need, sizeof *need) == 0) {
+			shared->references++;
+			return shared;
+		}
+	}
+	shared = blx__calloc(1, sizeof *shared);
+	if (shared == NULL || blx__table_add(&needs->by_need, &shared->by_need, hash) != 0) {
+		blx__free(shared);
+		return NULL;
+	}
+	memcpy(&shared->need, need, sizeof *need);
+	shared->references = 1;
+	blx__list_init(&shared->link);
+	blx__list_push_back(&needs->shared, &shared->link);
+	needs->has_changed = true;
+	return shared;
+}
+
+static void shared_release(struct blx__program_needs *needs, struct shared *shared)
+{
+	if (--shared->references == 0) {
+		blx__list_remove(&shared->link);
+		blx__table_remove(&needs->by_need, &shared->by_need);
+		blx__free(shared);
+		needs->has_changed = true;
+	}
 }
 
 static struct record *record_of(struct blx__list *link)
@@ -48,8 +95,10 @@ static void record_destroy(struct blx__program_needs *needs, struct record *reco
 {
 	blx__list_remove(&record->link);
 	blx__table_remove(&needs->by_key, &record->by_key);
+	for (size_t i = 0; i < record->count; i++) {
+		shared_release(needs, record->needs[i]);
+	}
 	blx__free(record);
-	needs->has_changed = true;
 }
 
 void blx__program_needs_finish(struct blx__program_needs *needs)
@@ -58,6 +107,7 @@ void blx__program_needs_finish(struct blx__program_needs *needs)
 		record_destroy(needs, record_of(needs->records.next));
 	}
 	blx__table_finish(&needs->by_key);
+	blx__table_finish(&needs->by_need);
 	blx__mark_finish(&needs->deployments);
 	blx_place_model_free(needs->model);
 }
@@ -191,7 +241,7 @@ static struct record *record_find(
 static int record_create(struct blx__program_needs *needs, const struct blx__item *item,
 	uint64_t hash, const struct draft *draft)
 {
-	size_t size = draft->count * sizeof draft->needs[0];
+	size_t size = draft->count * sizeof(struct shared *);
 	struct record *record = blx__calloc(1, sizeof *record + size);
 
 	if (record == NULL || blx__table_add(&needs->by_key, &record->by_key, hash) != 0) {
@@ -200,11 +250,15 @@ static int record_create(struct blx__program_needs *needs, const struct blx__ite
 	}
 	memcpy(record->key, blx__item_key(item), item->key_len);
 	record->key_len = item->key_len;
-	record->count = draft->count;
-	memcpy(record->needs, draft->needs, size);
 	blx__list_init(&record->link);
 	blx__list_push_back(&needs->records, &record->link);
-	needs->has_changed = true;
+	for (; record->count < draft->count; record->count++) {
+		record->needs[record->count] = shared_acquire(needs, &draft->needs[record->count]);
+		if (record->needs[record->count] == NULL) {
+			record_destroy(needs, record);
+			return BLX_ENOMEM;
+		}
+	}
 	return 0;
 }
 
@@ -227,14 +281,14 @@ int blx__program_needs_take(const struct blx__item *item, bool is_removed, void 
 	if (may_name && draft == NULL) {
 		return BLX_ENOMEM;
 	}
-	if (record != NULL && draft != NULL && record->count == draft->count &&
-		memcmp(record->needs, draft->needs, draft->count * sizeof draft->needs[0]) == 0) {
-		return 0;
+	/* The new record comes first, so that a need which stays keeps a reference. */
+	if (draft != NULL && draft->count > 0 && record_create(needs, item, hash, draft) != 0) {
+		return BLX_ENOMEM;
 	}
 	if (record != NULL) {
 		record_destroy(needs, record);
 	}
-	return draft != NULL && draft->count > 0 ? record_create(needs, item, hash, draft) : 0;
+	return 0;
 }
 
 /* ---- all records ------------------------------------------------------------------- */
@@ -245,7 +299,7 @@ static int take_again(struct blx__program_needs *needs, const struct blx__tree *
 	struct blx__list *at = needs->records.next;
 	int rv = 0;
 
-	/* A record that changes moves to the end of the list. */
+	/* A record that is read again moves to the end of the list. */
 	for (size_t left = needs->by_key.count; rv == 0 && left > 0; left--) {
 		struct record *record = record_of(at);
 		const struct blx__item *item = blx__tree_get(tree, record->key, record->key_len);
@@ -301,7 +355,7 @@ int blx__program_needs_follow(
 	return rv;
 }
 
-/* Of the needs for one program, the first has the URL that counts. */
+/* Of the needs for one program, the most urgent ones come first. */
 static int need_compare(const void *a, const void *b)
 {
 	const struct blx__program_need *left = *(const struct blx__program_need *const *)a;
@@ -323,42 +377,44 @@ static void need_merge(struct blx__program_need *into, const struct blx__program
 	}
 }
 
-static bool is_first(const struct blx__program_need *const *sorted, size_t i)
+/* first is the entry of the need's program, and the list ends before end. */
+static bool adds_url(const struct blx__program_need *first, const struct blx__program_need *end,
+	const struct blx__program_need *need)
 {
-	return i == 0 || strcmp(sorted[i - 1]->program.sha256, sorted[i]->program.sha256) != 0;
+	while (end > first && strcmp(end[-1].program.url, need->program.url) != 0) {
+		end--;
+	}
+	return end == first && need->level != BLX__NEED_KEPT && need->program.url[0] != '\0';
 }
 
 int blx__program_needs_list(
 	struct blx__program_needs *needs, struct blx__program_need **ret_list, size_t *ret_count)
 {
 	BLX__CLEANUP_FREE const struct blx__program_need **all =
-		blx__calloc(needs->by_key.count * BLX__VERSIONS_MAX + 1, sizeof *all);
-	struct blx__program_need *list;
+		blx__calloc(needs->by_need.count + 1, sizeof *all);
+	struct blx__program_need *list = blx__calloc(needs->by_need.count + 1, sizeof *list);
+	struct blx__program_need *first = list;
 	struct blx__list *at;
 	size_t total = 0;
 	size_t count = 0;
 
-	if (all == NULL) {
+	if (all == NULL || list == NULL) {
+		blx__free(list);
 		return BLX_ENOMEM;
 	}
-	blx__list_foreach (at, &needs->records) {
-		for (size_t i = 0; i < record_of(at)->count; i++) {
-			all[total++] = &record_of(at)->needs[i];
-		}
+	blx__list_foreach (at, &needs->shared) {
+		all[total++] = &blx__container_of(at, struct shared, link)->need;
 	}
 	qsort((void *)all, total, sizeof *all, need_compare);
 	for (size_t i = 0; i < total; i++) {
-		count += is_first(all, i);
-	}
-	list = blx__calloc(count + 1, sizeof *list);
-	if (list == NULL) {
-		return BLX_ENOMEM;
-	}
-	for (size_t i = 0, k = 0; i < total; i++) {
-		if (is_first(all, i)) {
-			list[k++] = *all[i];
+		if (count == 0 || strcmp(first->program.sha256, all[i]->program.sha256) != 0) {
+			first = &list[count++];
+			*first = *all[i];
 		}
-		need_merge(&list[k - 1], all[i]);
+		need_merge(first, all[i]);
+		if (adds_url(first, &list[count], all[i])) {
+			list[count++] = *all[i];
+		}
 	}
 	needs->has_changed = false;
 	*ret_list = list;

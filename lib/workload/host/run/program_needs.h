@@ -27,10 +27,12 @@ struct blx__program_needs {
 	const char *node;         /* borrowed */
 	struct blx__list records; /* owned; those that name a program */
 	struct blx__table by_key;
+	struct blx__list shared; /* owned; the distinct needs of those records */
+	struct blx__table by_need;
 	struct blx__mark deployments;
 	blx_place_model *model; /* owned; has only this node. NULL: its record is not known */
 	uint64_t node_revision;
-	bool has_changed; /* since blx__program_needs_list() */
+	bool has_changed; /* the distinct needs, since blx__program_needs_list() */
 };
 
 void blx__program_needs_init(struct blx__program_needs *needs, const char *node);
@@ -44,7 +46,9 @@ int blx__program_needs_take(const struct blx__item *item, bool is_removed, void 
 int blx__program_needs_follow(
 	struct blx__program_needs *needs, const struct blx__tree *tree, bool is_anew);
 
-/* Lists each program once, sorted by its SHA-256. Free *ret_list with blx__free(). BLX_ENOMEM. */
+/* Lists the programs, sorted by their SHA-256. The first entry of a program sums up all its needs.
+ * One more follows for each other URL to fetch it from. Free *ret_list with blx__free().
+ * BLX_ENOMEM. */
 int blx__program_needs_list(
 	struct blx__program_needs *needs, struct blx__program_need **ret_list, size_t *ret_count);
 

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/host/run/program_needs.h"
+
+#include "core/base/mem.h"
+#include "support/test.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define A "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
+
+static struct blx__program_needs needs;
+
+static void begin(void)
+{
+	blx__program_needs_init(&needs, "n1");
+}
+
+static void end(void)
+{
+	blx__program_needs_finish(&needs);
+}
+
+/* Takes a service with the program A. url NULL: it was removed. */
+static void take(const char *name, const char *url, const char *fields)
+{
+	char key[BLX_NAME_SIZE];
+	char value[512];
+	size_t key_len = (size_t)snprintf(key, sizeof key, ":services%c%s", '\0', name);
+	size_t value_len = (size_t)snprintf(value, sizeof value,
+		"{\"program\":{\"sha256\":\"" A "\",\"url\":\"%s\"}%s}", url != NULL ? url : "",
+		fields);
+	struct blx__item *item = blx__item_create(key, key_len, value, value_len);
+
+	cr_assert_not_null(item);
+	cr_assert_eq(blx__program_needs_take(item, url == NULL, &needs), 0);
+	blx__item_unref(item);
+}
+
+static void expect_urls(const char *expected)
+{
+	struct blx__program_need *list;
+	char urls[256] = "";
+	size_t count;
+
+	cr_assert(needs.has_changed);
+	cr_assert_eq(blx__program_needs_list(&needs, &list, &count), 0);
+	for (size_t i = 0; i < count; i++) {
+		(void)snprintf(urls + strlen(urls), sizeof urls - strlen(urls), "%.40s ",
+			list[i].program.url);
+	}
+	blx__free(list);
+	cr_assert_str_eq(urls, expected);
+}
+
+Test(program_needs, each_url_of_a_program_is_listed_once, .init = begin, .fini = end)
+{
+	take("one", "http://x/app", "");
+	take("two", "http://x/serve", "");
+	take("three", "http://x/app", "");
+	expect_urls("http://x/serve http://x/app ");
+
+	take("one", NULL, "");
+	take("two", NULL, "");
+	expect_urls("http://x/app ");
+	take("three", NULL, "");
+	expect_urls("");
+}
+
+Test(program_needs, further_copies_and_their_starts_change_nothing, .init = begin, .fini = end)
+{
+	static const char copy[] = ",\"copy_of\":\"app\",\"copy_digest\":1";
+	static const char started[] =
+		",\"copy_of\":\"app\",\"copy_digest\":1,\"started_program\":\"" A "\"";
+
+	take("app.1", "http://x/app", started);
+	expect_urls("http://x/app ");
+
+	take("app.2", "http://x/app", copy);
+	take("app.2", "http://x/app", started);
+	take("app.1", NULL, "");
+	take("app.2", "http://x/app", started);
+	cr_assert(!needs.has_changed);
+}
