@@ -77,6 +77,7 @@ void blx__program_fetch_cancel(struct blx__program_fetch *fetch)
 	close_source(fetch);
 	hang_up(fetch);
 	fetch->item->is_fetching = false;
+	fetch->item->is_receiving = false;
 	fetch->programs->fetches[fetch->slot] = NULL;
 	blx__program_changed(fetch->programs);
 	blx__buf_finish(&fetch->tried_nodes.buf);
@@ -162,6 +163,17 @@ static void note_failure(struct blx__program_fetch *fetch, const blx_error *why)
 	}
 }
 
+/* This suspends the failure of an earlier attempt. */
+static void note_bytes(struct blx__program_fetch *fetch)
+{
+	struct blx__program_item *item = fetch->item;
+
+	if (!item->is_receiving && !(fetch->is_download && item->is_download_wrong)) {
+		item->is_receiving = true;
+		blx__program_changed(fetch->programs);
+	}
+}
+
 /* ---- from a node to the helper ----------------------------------------------------- */
 
 static void on_source_failure(void *data, const blx_error *why)
@@ -212,6 +224,9 @@ static void on_bytes(void *data, uint64_t size, const uint8_t *bytes, size_t len
 	fetch->has_advanced = fetch->has_advanced || len > 0;
 	item->size = size;
 	item->done += len;
+	if (len > 0) {
+		note_bytes(fetch);
+	}
 	if (item->done >= size) {
 		close_source(fetch); /* the helper has the last word */
 	} else if (!fetch->is_sending) {
@@ -265,6 +280,7 @@ static void take_progress(struct blx__program_fetch *fetch, const void *line, si
 		fetch->item->done = (uint64_t)done;
 		fetch->item->size = size > 0 ? (uint64_t)size : fetch->item->size;
 		fetch->has_wasted = true; /* if it fails, for a download is never resumed */
+		note_bytes(fetch);
 	}
 	json_decref(root);
 }
@@ -305,7 +321,9 @@ static bool is_of_source(const struct blx__program_fetch *fetch, int code)
 static void on_helper_done(void *data, const blx_error *error)
 {
 	struct blx__program_fetch *fetch = data;
-	const struct blx__program_item *item = fetch->item;
+	struct blx__program_item *item = fetch->item;
+	bool is_wrong = error->code == BLX_ECORRUPT || error->code == BLX_EINVAL ||
+			error->code == BLX_ETOOBIG;
 
 	fetch->talk = NULL;
 	close_source(fetch);
@@ -313,9 +331,9 @@ static void on_helper_done(void *data, const blx_error *error)
 		succeed(fetch, error->code != 0);
 		return;
 	}
-	fetch->has_wasted = fetch->has_wasted || error->code == BLX_ECORRUPT ||
-			    error->code == BLX_EINVAL || error->code == BLX_ETOOBIG ||
-			    (fetch->has_size && item->done >= item->size);
+	fetch->has_wasted =
+		fetch->has_wasted || is_wrong || (fetch->has_size && item->done >= item->size);
+	item->is_download_wrong = item->is_download_wrong || (is_wrong && fetch->is_download);
 	if (!is_of_source(fetch, error->code)) {
 		fail(fetch, error);
 		return;
@@ -466,6 +484,7 @@ void blx__program_fetch_begin(
 	blx_error_init(&fetch->cause);
 	programs->fetches[slot] = fetch;
 	item->is_fetching = true;
+	item->is_download_wrong = item->is_download_wrong && item->cause[0] != '\0';
 	item->has_bytes = true;
 	item->size = item->size != 0 ? item->size : item->wish.size;
 	blx__program_changed(programs);

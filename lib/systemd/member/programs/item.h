@@ -49,6 +49,8 @@ struct blx__program_item {
 
 	/* The transfer. */
 	bool is_fetching;
+	bool is_receiving;      /* the attempt has got bytes that may be the program */
+	bool is_download_wrong; /* a URL has given bytes that are not, since the cause was empty */
 	uint64_t done;
 	uint64_t size;
 	uint64_t retry_ms;                   /* earliest time of the next attempt */

@@ -76,6 +76,7 @@ static void on_scanned(void *data, const blx_error *error)
 {
 	struct blx__host_programs *programs = data;
 	uint64_t pause_ms = BLX__PROGRAM_SCAN_MS;
+	bool is_empty = error->code == 0;
 	bool is_needed = false;
 	struct blx__list *link;
 
@@ -87,6 +88,7 @@ static void on_scanned(void *data, const blx_error *error)
 			item->is_whole = false;
 		}
 		is_needed = is_needed || item->wish.is_wanted;
+		is_empty = is_empty && !item->wish.is_wanted && !item->has_bytes;
 	}
 	if (error->code != 0 && is_needed) {
 		programs->scan_pause_ms =
@@ -95,7 +97,8 @@ static void on_scanned(void *data, const blx_error *error)
 	} else {
 		programs->scan_pause_ms = 0;
 	}
-	if (programs->scan_due_ms == UINT64_MAX) { /* no upload has ended meanwhile */
+	/* An upload may have ended meanwhile. Only that or a want can fill an empty store. */
+	if (programs->scan_due_ms == UINT64_MAX && !is_empty) {
 		programs->scan_due_ms = blx__program_now_ms(programs) + pause_ms;
 	}
 	programs->talk = NULL;

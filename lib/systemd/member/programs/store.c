@@ -178,6 +178,9 @@ static int op_want(struct blx__program_store *store, const struct blx__program_w
 	}
 	if (count > 0 && !programs->has_tried_scan && programs->talk == NULL) {
 		programs->scan_due_ms = 0;
+	} else if (count > 0 && programs->scan_due_ms == UINT64_MAX && programs->talk == NULL) {
+		/* The last scan has found the store empty. */
+		programs->scan_due_ms = blx__program_now_ms(programs) + BLX__PROGRAM_SCAN_MS;
 	}
 	programs->has_wants = true;
 	programs->is_whole = is_whole;
@@ -200,7 +203,7 @@ static void op_state(
 	if (blx__program_is_present(item)) {
 		ret_state->phase = BLX__PROGRAM_PRESENT;
 		ret_state->done = item->size;
-	} else if (item->cause[0] != '\0') {
+	} else if (item->cause[0] != '\0' && !item->is_receiving) {
 		ret_state->phase = BLX__PROGRAM_FAILED;
 		memcpy(ret_state->cause, item->cause, sizeof ret_state->cause);
 	} else if (item->is_fetching) {

@@ -35,7 +35,7 @@ enum blx__program_phase {
 	BLX__PROGRAM_ABSENT,      /* waits for its turn */
 	BLX__PROGRAM_FETCHING,
 	BLX__PROGRAM_PRESENT, /* verified and durable, in BLX__PROGRAM_DIR_FORMAT */
-	BLX__PROGRAM_FAILED   /* every source has failed; stays while the store tries again */
+	BLX__PROGRAM_FAILED   /* every source has failed; stays until a retry receives bytes */
 };
 
 struct blx__program_state {

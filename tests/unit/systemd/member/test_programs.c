@@ -403,6 +403,21 @@ Test(programs, a_stalled_transfer_fails_and_is_resumed_later, .init = begin, .fi
 	cr_assert(state().phase == BLX__PROGRAM_PRESENT && state().cause[0] == '\0');
 }
 
+Test(programs, a_retry_that_receives_bytes_is_no_failure, .init = begin, .fini = end)
+{
+	only_connected(0, 0);
+	want(NULL, NULL);
+	pass(500);
+	cr_assert_eq(state().phase, BLX__PROGRAM_FAILED);
+
+	peers[0] = (struct peer){PACKAGE, .dies_at = 7};
+	want("p0", NULL);
+	pass(500);
+	cr_assert(state().phase == BLX__PROGRAM_FETCHING && state().cause[0] == '\0');
+	pass(2 * BLX__SOURCE_ANSWER_MS);
+	cr_assert_eq(state().phase, BLX__PROGRAM_FAILED);
+}
+
 Test(programs, a_node_with_damaged_bytes_is_passed_over, .init = begin, .fini = end)
 {
 	only_connected(0, 1);
@@ -570,6 +585,24 @@ Test(programs, a_host_without_programs_starts_no_helper_and_fetches_none_that_it
 	pass(10000);
 	EXPECT("list ");
 	cr_assert_eq(state().phase, BLX__PROGRAM_ABSENT);
+}
+
+Test(programs, an_empty_store_is_not_scanned_until_an_upload_or_a_want, .init = begin, .fini = end)
+{
+	const struct blx__program_want kept = {A, .is_only_kept = true};
+
+	cr_assert_eq(programs.store.ops->want(&programs.store, NULL, 0, true), 0);
+	pass(3 * BLX__PROGRAM_SCAN_MS);
+	EXPECT("list ");
+
+	disk[1].is_whole = true;
+	uploads++;
+	pass(3 * BLX__PROGRAM_SCAN_MS);
+	EXPECT("list removeB list ");
+
+	cr_assert_eq(programs.store.ops->want(&programs.store, &kept, 1, true), 0);
+	pass(BLX__PROGRAM_SCAN_MS + 1000);
+	EXPECT("list ");
 }
 
 Test(programs, the_member_can_stop_during_a_transfer, .init = begin, .fini = end)
