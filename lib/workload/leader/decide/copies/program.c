@@ -40,12 +40,31 @@ bool blx__copies_note_lack(
 	return lack == BLX__DELIVERY_FETCHING && awaits_all_nodes(copies, role);
 }
 
+/* A host that has failed can get the program from such a node, even if no copy fits there. */
+static const struct blx__plan_node *find_fetching(const blx_place_model *model, const char *sha256)
+{
+	for (size_t i = 0; i < model->nodes_count; i++) {
+		const struct blx__plan_node *node = &model->nodes[i];
+		int state = blx__model_program_row(model, node, sha256)->state;
+
+		if (node->health == BLX_HEALTH_HEALTHY && !node->unmanned && !node->drivers_only &&
+			!node->lacks_lease && !blx__plan_is_lost(node) &&
+			(state == BLX__DELIVERY_FETCHING || state == BLX__DELIVERY_SLOW)) {
+			return node;
+		}
+	}
+	return NULL;
+}
+
 bool blx__copies_wait_for_program(struct blx__copies *copies, int role)
 {
-	const struct blx__copies_lack *lack = &copies->lacks[role];
+	struct blx__copies_lack *lack = &copies->lacks[role];
 	const struct blx__words *words = &copies->model->words;
 	const char *sha256 = copies->templates[role].program.sha256;
 
+	if (lack->fetching == NULL && lack->failed != NULL) {
+		lack->fetching = find_fetching(copies->model, sha256);
+	}
 	if (lack->fetching != NULL) {
 		copies->is_held = true;
 		(void)snprintf(copies->why.text, sizeof copies->why.text,

@@ -367,8 +367,16 @@ static void explain_overdue(const struct blx__copies *copies, char ret_why[BLX__
 		copies->why.text[0] != '\0' ? ": " : "", copies->why.text);
 }
 
-/* The deadline counts from the last copy that became healthy. It does not count while the rollout
- * waits for an operator or for old copies, which says nothing about the new version. */
+/* The entry still describes the previous decision, and a wait for a download is no wait there. */
+static bool has_download_just_failed(const struct blx__copies *copies)
+{
+	return copies->lacks_program && copies->waits_for != BLX__WAITS_FOR_NOTHING &&
+	       !copies->entry->is_waiting;
+}
+
+/* The deadline counts from the last copy that became healthy, or from a failed download. It does
+ * not count while the rollout waits for an operator or for old copies, which says nothing about the
+ * new version. */
 static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX])
 {
 	struct blx__rollout_timer *timer = &copies->entry->timer;
@@ -382,7 +390,8 @@ static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX]
 		timer->progress_ns = 0;
 		return false;
 	}
-	if (timer->progress_ns < scene->deployments_since_ns || healthy > timer->healthy_max) {
+	if (timer->progress_ns < scene->deployments_since_ns || healthy > timer->healthy_max ||
+		has_download_just_failed(copies)) {
 		timer->progress_ns = scene->mono_ns;
 	}
 	timer->healthy_max = healthy > timer->healthy_max ? healthy : timer->healthy_max;
