@@ -20,6 +20,17 @@ when the process of sum exits with 0
 then the runs of sum are Succeeded Succeeded within 2 s
 then host all stores @2 within 3 s
 
+# A run fails if no host can get its program, but waits while one may.
+when downloads of @3 on a fail
+when downloads of @3 on b stall
+when an operator defines the job lost with program @3 command ["./run"] retries 1
+when an operator runs the job lost
+when 15 s pass
+then the runs of lost are Starting
+when downloads of @3 on b fail
+then the runs of lost are Failed within 6 s
+then the last run of lost says cannot get the program: 404 Not Found
+
 # A cluster that is not the primary runs nothing, but says what it lacks.
 when the cluster is demoted
 when downloads of @2 on a fail

@@ -18,6 +18,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "workload/leader/decide/deciders.h"
+#include "workload/leader/decide/place/program.h"
 #include "workload/leader/decide/scene/settled.h"
 #include "store/kv/path.h"
 #include "store/record/job/args.h"
@@ -35,7 +36,8 @@
 /* The most skipped due times that one step counts. */
 #define COUNTED_MAX 1000
 
-/* A run fails if its service stays this long on a host that cannot start it. */
+/* A run fails if its service stays this long on a host that cannot start it. The hosts also have
+ * this long to retry the download of its program. */
 #define UNSTARTABLE_NS (10 * BLX__NS_PER_S)
 
 /* The pause before a retry doubles up to this. */
@@ -179,6 +181,9 @@ static void judge_run(struct step *step, struct blx__run *run)
 	} else if (!is_claimed && is_unstartable(step)) {
 		(void)snprintf(text, sizeof text, "%s cannot start it: %s", service->owner,
 			service->detail);
+		stop_run(step, run, BLX__RUN_FAILED, text);
+	} else if (!is_claimed && step->scene->time_ns - run->started_at >= UNSTARTABLE_NS &&
+		   blx__program_is_unobtainable(&step->hand, text)) {
 		stop_run(step, run, BLX__RUN_FAILED, text);
 	} else if (blx__run_args_fault(run, service) != NULL && run->state == BLX__RUN_STARTING) {
 		refuse_args(step, run); /* the job was defined again */

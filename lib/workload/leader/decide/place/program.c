@@ -89,6 +89,43 @@ bool blx__program_delays_start(const struct blx__hand *hand,
 	return awaits_node(hand, (struct demand){.only = last, .is_optional = true}, ret_why);
 }
 
+bool blx__program_is_unobtainable(const struct blx__hand *hand, char ret_why[BLX__DETAIL_MAX])
+{
+	const uint64_t passing =
+		UINT64_C(1) << BLX__REASON_PROGRAM | UINT64_C(1) << BLX__REASON_CPU |
+		UINT64_C(1) << BLX__REASON_MEMORY | UINT64_C(1) << BLX__REASON_PORT;
+	struct blx__place_request request = blx__place_request_of(hand->name, hand->service);
+	const blx_place_model *model =
+		blx__service_has_program(hand->service) ? blx__scene_model(hand->scene) : NULL;
+	const char *only = hand->service->prefer;
+	blx_place_plan *plan = NULL;
+	bool has_failed = false;
+	bool may_run = false;
+
+	if (model != NULL) {
+		(void)blx__place(model, &request, &plan, NULL);
+	}
+	for (size_t i = 0; plan != NULL && !may_run && i < model->nodes_count; i++) {
+		const struct blx__plan_node *node = &model->nodes[i];
+		const char *name = blx__word_text(&model->words, node->name);
+		const struct blx__program_row *row =
+			blx__model_program_row(model, node, hand->service->program.sha256);
+
+		if ((blx__plan_reasons(plan, node) & ~passing) != 0 ||
+			(only[0] != '\0' && strcmp(only, name) != 0)) {
+			continue;
+		}
+		may_run = row->state != BLX__DELIVERY_FAILED;
+		if (!may_run && !has_failed) {
+			has_failed = true;
+			(void)snprintf(ret_why, BLX__DETAIL_MAX,
+				"%.32s cannot get the program: %.198s", name, row->cause);
+		}
+	}
+	blx_place_plan_free(plan);
+	return has_failed && !may_run;
+}
+
 int blx__program_on_owner(struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	const blx_place_model *model;

@@ -19,6 +19,10 @@ bool blx__program_is_awaited(const struct blx__hand *hand, struct blx__why *ret_
 bool blx__program_delays_start(const struct blx__hand *hand,
 	const struct blx__scene_service *service, struct blx__why *ret_why);
 
+/* Returns whether each node that could run the service, now or when it has capacity, has failed to
+ * get its program, and there is such a node. ret_why then has the cause of one. */
+bool blx__program_is_unobtainable(const struct blx__hand *hand, char ret_why[BLX__DETAIL_MAX]);
+
 /* Returns the enum blx__delivery_state of the service's owner; Present if the service has no
  * program. */
 int blx__program_on_owner(struct blx__scene *scene, const struct blx__scene_service *service);
