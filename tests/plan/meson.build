@@ -60,7 +60,7 @@ foreach name : [
     'program-missing', 'program-missing-copies', 'program-returns',
     'delivery', 'delivery-hosts', 'delivery-jobs', 'delivery-moves', 'delivery-restart', 'delivery-rollout',
     'delivery-slow',
-    'delivery-retry',
+    'delivery-former', 'delivery-retry',
     'lease-fault', 'lease-fault-copies', 'lease-fault-shared',
     'movable', 'moved-from', 'moved-from-waiting', 'stay', 'stay-adopted', 'stay-changed', 'maintenance',
     'region-stay', 'gate-then-fence',

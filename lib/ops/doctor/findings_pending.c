@@ -94,6 +94,11 @@ static void check_restart(struct exam *exam, const char *name, const json_t *ser
 			"restart pending: the copy %s runs with an older definition%s%s%s", name,
 			file != NULL ? ", or an older content of " : "", file != NULL ? file : "",
 			json_object_size(files) > 1 ? " or of another file" : "");
+	} else if (json_is_true(json_object_get(service, "awaits_program"))) {
+		blx__exam_add(exam, WARNING, PROGRAM_LOST,
+			"the service %s keeps its former program, because its host lacks the "
+			"defined one; it cannot fail over until a node has that",
+			name);
 	} else {
 		blx__exam_add(exam, WARNING,
 			json_object_get(service, "missing_source") != NULL ? RESTART_FAILS

@@ -37,7 +37,7 @@ static const struct fields for_findings = {
 		"readiness", "waiver", "migration", "colocation", "address", "failed_at",
 		"reload_error"},
 	.numbers = {"failures", "stop_agreed"},
-	.flags = {"shared", "vm", "withdrawn", "maintenance", "loopback_only"},
+	.flags = {"shared", "vm", "withdrawn", "maintenance", "loopback_only", "awaits_program"},
 	.lists = {"constraints", "left", "unreachable_ports"},
 	.objects = {"secrets", "files"}};
 

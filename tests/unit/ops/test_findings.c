@@ -383,6 +383,8 @@ Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 		{"{}", ""},
 		{"{'services': {'s': {'missing_source': 'secret a'}}}", "input"},
 		{"{'services': {'s': {'restart_pending': true}}}", "restart-pending"},
+		{"{'services': {'s': {'restart_pending': true, 'awaits_program': true}}}",
+			"program"},
 		{"{'services': {'s': {'definition_error': 'x'}}}", "definition"},
 		{"{'services': {'s': {'wanted': 'Stopped', 'reason': 'UnitActive'}}}", "service"},
 		{DRAINING(60000) "}", ""},

@@ -2,6 +2,7 @@
 /* Notes which delivered program the unit of a service runs, and whether it awaits another. */
 #include "workload/host/run/agent_programs.h"
 
+#include "store/record/service/definition.h"
 #include "store/record/service/outcome.h"
 
 #include <stdio.h>
@@ -35,16 +36,67 @@ void blx__agent_delivery_start(struct blx__agent_entry *entry, const char *sha25
 	(void)snprintf(delivery->started, sizeof delivery->started, "%.64s", sha256);
 }
 
-void blx__agent_delivery_observe(struct blx__agent_entry *entry, struct blx__agent_view *view)
+/* ---- the former program ------------------------------------------------------------ */
+
+static int program_state(const struct blx__agent_entry *entry, const char *sha256)
+{
+	const blx_error *error;
+
+	return blx__agent_program_state(entry->agent, sha256, &error);
+}
+
+/* A restart asks for the new program, and so does each run of a job. */
+bool blx__agent_delivery_has_former(const struct blx__agent_entry *entry)
+{
+	const struct blx__agent_delivery *delivery = &entry->delivery;
+
+	return entry->wish.owned && entry->wish.job_state == BLX__JOB_NONE &&
+	       entry->wish.restart <= entry->wish.restarted && delivery->started[0] != '\0' &&
+	       delivery->defined[0] != '\0' && strcmp(delivery->started, delivery->defined) != 0 &&
+	       program_state(entry, delivery->defined) != BLX__DELIVERY_PRESENT;
+}
+
+/* Returns whether that gives the definition of the last start. If not, the service stays as it is:
+ * a program must not get the command or the variables of another version. */
+static bool put_former(const struct blx__agent_entry *entry, struct blx__service *service)
+{
+	int64_t started = entry->started_with != 0 ? entry->started_with : entry->wish.started_with;
+	struct blx__program defined = service->program;
+
+	memcpy(service->program.sha256, entry->delivery.started, sizeof service->program.sha256);
+	if (blx__service_command_digest(service) != started) {
+		service->program = defined;
+		return false;
+	}
+	return true;
+}
+
+void blx__agent_delivery_choose(const struct blx__agent_entry *entry, struct blx__service *service)
+{
+	if (blx__agent_delivery_has_former(entry)) {
+		(void)put_former(entry, service);
+	}
+}
+
+/* ---- polls and reports ------------------------------------------------------------- */
+
+void blx__agent_delivery_observe(
+	struct blx__agent_entry *entry, struct blx__service *service, struct blx__agent_view *view)
 {
 	struct blx__agent_delivery *delivery = &entry->delivery;
+	int former = BLX__DELIVERY_UNNEEDED; /* its state; -1: not known yet */
 
-	view->lacks_program = delivery->defined[0] != '\0' &&
+	if (blx__agent_delivery_has_former(entry) && service == NULL) {
+		former = -1;
+	} else if (blx__agent_delivery_has_former(entry) && put_former(entry, service)) {
+		former = program_state(entry, delivery->started);
+	}
+	view->lacks_program = delivery->defined[0] != '\0' && former != BLX__DELIVERY_PRESENT &&
 			      blx__agent_program_state(entry->agent, delivery->defined,
 				      &view->program_error) != BLX__DELIVERY_PRESENT;
 	view->defers_restart = view->defers_restart && !view->lacks_program;
 	/* Nothing runs the former program any more, so the leader may look for another host. */
-	if (view->lacks_program && entry->wish.owned && !entry->start.busy &&
+	if (view->lacks_program && former >= 0 && entry->wish.owned && !entry->start.busy &&
 		blx__unit_is_down(view->status)) {
 		blx__agent_delivery_start(entry, "");
 	}

@@ -202,6 +202,7 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		.service = service,
 		.epoch = service->epoch,
 		.was_up = blx__unit_is_up(&entry->status)};
+	blx__agent_delivery_choose(entry, service);
 	call->argv = blx__agent_argv(entry, service, tree);
 	blx__service_run_user(entry->service, service, call->user);
 	call->setup = (struct blx__unit_setup){.service = entry->service,
@@ -462,6 +463,19 @@ static int64_t restart_digest_of(const struct blx__agent_entry *entry, const str
 	return 1 + (int64_t)blx__crc32c(0, facts, sizeof facts);
 }
 
+static void observe_program(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view)
+{
+	struct blx__service *service =
+		blx__agent_delivery_has_former(entry) ? blx__agent_read(entry, tree) : NULL;
+
+	blx__agent_delivery_observe(entry, service, view);
+	if (service != NULL) {
+		blx__free(service->extra);
+		blx__free(service);
+	}
+}
+
 static void view_of(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view)
 {
@@ -502,7 +516,7 @@ static void view_of(
 		view->times.suspended_ns = agent->ops->suspended_ns(agent->data);
 	}
 	entry->driver->observe(entry, view);
-	blx__agent_delivery_observe(entry, view);
+	observe_program(entry, tree, view);
 }
 
 static void observe_readiness(

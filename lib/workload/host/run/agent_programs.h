@@ -39,7 +39,16 @@ void blx__agent_delivery_take(struct blx__agent_entry *entry, const struct blx__
 /* Notes that a start has made a new process of that definition. */
 void blx__agent_delivery_start(struct blx__agent_entry *entry, const char *sha256);
 
-void blx__agent_delivery_observe(struct blx__agent_entry *entry, struct blx__agent_view *view);
+/* Returns whether the unit has last run another program, which may stand in for a missing one. */
+bool blx__agent_delivery_has_former(const struct blx__agent_entry *entry);
+
+/* service: a scratch copy of the record, if there is a former program. NULL: it cannot be read. */
+void blx__agent_delivery_observe(
+	struct blx__agent_entry *entry, struct blx__service *service, struct blx__agent_view *view);
+
+/* Call with the definition for a start. Puts the former program into it, if the host lacks the
+ * defined one and the unit has last run this very definition with the former one. */
+void blx__agent_delivery_choose(const struct blx__agent_entry *entry, struct blx__service *service);
 
 bool blx__agent_delivery_is_unreported(const struct blx__agent_entry *entry);
 /* Call before the outcomes are added. */
