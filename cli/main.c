@@ -37,12 +37,13 @@ static void hide_secrets(void)
 #endif
 }
 
-/* Only the log tells that a lock or a lease could not be released. */
-static void print_lease_warning(int level, const char *component, const char *message, void *data)
+/* Only the log tells that a lock or a lease could not be released, or that a rebuild has kept no
+ * copy of a replica. */
+static void print_warning(int level, const char *component, const char *message, void *data)
 {
 	char line[1024];
 
-	if (strcmp(component, "lease") == 0) {
+	if (strcmp(component, "lease") == 0 || strcmp(component, "rebuild") == 0) {
 		(void)snprintf(line, sizeof line, "blixard: warning: %s", message);
 		progress_interrupt(line);
 	}
@@ -54,6 +55,6 @@ int main(int argc, char **argv)
 	hold_standard_fds();
 	(void)signal(SIGPIPE, SIG_IGN); /* a closed pipe is a write error */
 	hide_secrets();
-	blx_log_set(BLX_LOG_WARN, print_lease_warning, NULL);
+	blx_log_set(BLX_LOG_WARN, print_warning, NULL);
 	return command_run(argc, argv, NULL);
 }

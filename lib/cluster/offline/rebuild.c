@@ -12,6 +12,7 @@
 #include "cluster/snapshot/set_aside.h"
 #include "core/base/format.h"
 #include "core/base/groups.h"
+#include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/os/private_file.h"
 #include "store/record/cluster/settings.h"
@@ -28,6 +29,7 @@ struct rebuild {
 	struct blx__identity identity;
 	struct blx__wal *wal;        /* owned */
 	struct blx__salvage_dir old; /* the directory before anything was emptied */
+	blx_error old_error;         /* why that cannot be read */
 	struct blx__members members; /* of the group that is being emptied */
 	struct blx__keyring keyring;
 };
@@ -140,26 +142,25 @@ static int keep_keys(struct rebuild *rebuild, blx_error *error)
 }
 
 /* The replica may be the last one of its group. Of a damaged one, this keeps what a recovery would
- * take, which may be nothing. */
-static int set_aside(const struct rebuild *rebuild, unsigned group, blx_error *error)
+ * take. A full or failing disk is a reason for a rebuild, so a failure does not stop it. */
+static void set_aside(const struct rebuild *rebuild, unsigned group)
 {
-	struct blx__salvage replica;
-	blx_error why = BLX_ERROR_INIT;
-	int rv = blx__salvage_group(&rebuild->old, group, &replica, &why);
+	struct blx__salvage replica = {0};
+	blx_error why = rebuild->old_error;
+	int rv =
+		why.code != 0 ? why.code : blx__salvage_group(&rebuild->old, group, &replica, &why);
 
-	if (rv == BLX_ECORRUPT) {
-		return 0;
-	}
 	if (rv == 0 && replica.image != NULL) {
 		rv = blx__set_aside_write(
 			rebuild->env->files, rebuild->dir, group, replica.image, &why);
 	}
 	blx__salvage_finish(&replica);
-	return rv == 0 ? 0
-		       : blx__error_set(error, rv,
-				 "rebuild: cannot keep a copy of the replica of group %u, so it is "
-				 "not emptied: %s",
-				 group, why.message);
+	if (rv != 0) {
+		blx__log(BLX__LOG_WARN, "rebuild",
+			"the replica of group %u is emptied without a copy, so rebuild no other "
+			"member until this one has refilled it: %s",
+			group, why.message);
+	}
 }
 
 static int remove_snapshots(const struct rebuild *rebuild, unsigned group, blx_error *error)
@@ -213,8 +214,10 @@ static int empty_state(struct rebuild *rebuild, unsigned group, const struct blx
 		}
 		meta.floor = last;
 		meta.floor.other_voter = is_committed ? other : 0;
-		rv = set_aside(rebuild, group, error);
-		rv = rv == 0 && group == BLX__SYSTEM_GROUP ? keep_keys(rebuild, error) : rv;
+		rv = group == BLX__SYSTEM_GROUP ? keep_keys(rebuild, error) : 0;
+		if (rv == 0) {
+			set_aside(rebuild, group); /* last, for it may use up the space */
+		}
 	}
 	if (rv == 0 && last.index != 0) {
 		rv = blx__emptied_write(rebuild->wal, group, meta.floor, error);
@@ -249,9 +252,11 @@ static int rebuild_locked(struct rebuild *rebuild, blx_error *error)
 			rebuild->dir);
 	}
 	rv = rv != 0 ? rv : open_wal(rebuild, error);
-	rv = rv != 0 ? rv
-		     : blx__salvage_open_locked(rebuild->env, rebuild->dir, &rebuild->identity,
-			       &rebuild->old, error);
+	blx_error_init(&rebuild->old_error);
+	if (rv == 0) {
+		(void)blx__salvage_open_locked(rebuild->env, rebuild->dir, &rebuild->identity,
+			&rebuild->old, &rebuild->old_error);
+	}
 	for (i = 0; rv == 0 && i < BLX__GROUPS_MAX; i++) {
 		if (file.has_all_groups || file.group == i) {
 			rv = empty_group(rebuild, i, error);

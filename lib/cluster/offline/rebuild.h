@@ -3,7 +3,7 @@
  * Empties replicas of a stopped member, so that it fetches them from their leaders again. The
  * member keeps its id, its keys, its terms and its votes. Each emptied replica gets a floor
  * (group/io/io_meta.h), so it cannot help to elect a leader that lacks what it had acknowledged.
- * The old content is set aside first (snapshot/set_aside.h).
+ * The old content is set aside first (snapshot/set_aside.h). If that fails, it logs a warning.
  * Idempotent, also after a crash. Offline and blocking.
  */
 #ifndef BLX_OFFLINE_REBUILD_H

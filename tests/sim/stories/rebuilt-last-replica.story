@@ -26,12 +26,14 @@ ok
 > disk aside A
 0
 
-# Without space for the files, nothing is emptied.
+# Without space for the files, the replicas are emptied all the same.
 
 > power A
 > disk fill A
 > disk force A
-disk full
+ok
+> disk aside A
+0
 > disk free A
 > start A
 > run 10000
