@@ -11,6 +11,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 static const char *verb_name(enum blx__data_verb verb)
 {
@@ -189,39 +191,68 @@ static void op_cancel(struct blx__data_dirs *dirs, struct blx__data_call *call)
 	blx__helper_hang_up(call->impl);
 }
 
-/* A file that is no stamp tells nothing. */
-static int read_kept(const char *name, struct blx__kept_stamp *ret_stamp)
+/* BLX_EINVAL: the file is gone, or is no stamp. */
+static int read_kept(int dir_fd, const char *name, struct blx__kept_stamp *ret_stamp)
 {
-	BLX__CLEANUP_FREE char *path = blx__strjoin(BLX__KEPT_STAMPS_DIR, "/", name);
-	BLX__CLEANUP_FREE char *text =
-		path != NULL ? blx__file_read(path, O_NOFOLLOW, BLX__KEPT_STAMP_SIZE) : NULL;
+	char text[BLX__KEPT_STAMP_SIZE];
+	struct stat stat;
+	ssize_t len;
+	int errnum;
+	int fd;
 
-	if (text == NULL) {
-		return path == NULL ? BLX_ENOMEM : BLX_EINVAL;
+	if (fstatat(dir_fd, name, &stat, AT_SYMLINK_NOFOLLOW) != 0) {
+		return errno == ENOENT ? BLX_EINVAL : BLX_EIO;
 	}
-	return blx__kept_stamp_decode(text, ret_stamp);
+	if (!S_ISREG(stat.st_mode) || stat.st_size >= BLX__KEPT_STAMP_SIZE) {
+		return BLX_EINVAL;
+	}
+	fd = openat(dir_fd, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	len = fd >= 0 ? read(fd, text, sizeof text - 1) : -1;
+	errnum = errno;
+	if (fd >= 0) {
+		(void)close(fd);
+	}
+	if (len < 0) {
+		return errnum == ENOENT ? BLX_EINVAL : errnum == EACCES ? BLX_EPERM : BLX_EIO;
+	}
+	text[len] = '\0';
+	return len == stat.st_size ? blx__kept_stamp_decode(text, ret_stamp) : BLX_EIO;
 }
 
-/* It needs no helper, because a host without data may have none. */
-static int op_each_kept(struct blx__data_dirs *dirs,
-	void (*cb)(const struct blx__kept_stamp *stamp, void *data), void *data)
+int blx__kept_stamps_read(
+	const char *path, void (*cb)(const struct blx__kept_stamp *stamp, void *data), void *data)
 {
-	DIR *dir = opendir(BLX__KEPT_STAMPS_DIR);
-	const struct dirent *entry;
+	DIR *dir = opendir(path);
 	struct blx__kept_stamp stamp;
 	int rv = 0;
 
 	if (dir == NULL) {
 		return errno == ENOENT ? 0 : blx__code_of_errno(errno);
 	}
-	while (rv != BLX_ENOMEM && (entry = readdir(dir)) != NULL) {
-		rv = entry->d_name[0] != '.' ? read_kept(entry->d_name, &stamp) : BLX_EINVAL;
+	while (rv == 0 || rv == BLX_EINVAL) {
+		const struct dirent *entry;
+
+		errno = 0;
+		entry = readdir(dir);
+		if (entry == NULL) {
+			rv = errno != 0 ? BLX_EIO : 0;
+			break;
+		}
+		rv = entry->d_name[0] != '.' ? read_kept(dirfd(dir), entry->d_name, &stamp)
+					     : BLX_EINVAL;
 		if (rv == 0) {
 			cb(&stamp, data);
 		}
 	}
 	(void)closedir(dir);
-	return rv == BLX_ENOMEM ? rv : 0;
+	return rv;
+}
+
+/* It needs no helper, because a host without data may have none. */
+static int op_each_kept(struct blx__data_dirs *dirs,
+	void (*cb)(const struct blx__kept_stamp *stamp, void *data), void *data)
+{
+	return blx__kept_stamps_read(BLX__KEPT_STAMPS_DIR, cb, data);
 }
 
 void blx__data_socket_init(struct blx__data_socket *helper, struct blx__env *env, const char *path)

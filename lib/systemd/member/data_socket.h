@@ -18,4 +18,9 @@ struct blx__data_socket {
 /* Borrows all arguments. */
 void blx__data_socket_init(struct blx__data_socket *helper, struct blx__env *env, const char *path);
 
+/* Calls cb for each stamp in the directory, if that exists. Skips files that are no stamps, and
+ * fails if a file cannot be read. */
+int blx__kept_stamps_read(
+	const char *path, void (*cb)(const struct blx__kept_stamp *stamp, void *data), void *data);
+
 #endif
