@@ -603,7 +603,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 	}
 	blx__agent_files_poll(entry, tree);
 	is_due = !is_former && is_report_due(entry, tree, &step);
-	blx__agent_evidence_poll(entry, is_due);
+	blx__agent_evidence_poll(entry, &step, is_due);
 	if (is_due && entry->report == 0 && blx__agent_may_write(entry->agent)) {
 		report(entry, tree, &step);
 	}

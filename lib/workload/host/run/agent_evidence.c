@@ -58,11 +58,19 @@ void blx__agent_evidence_ended(struct blx__agent_entry *entry, int code)
 	}
 }
 
-void blx__agent_evidence_poll(struct blx__agent_entry *entry, bool is_due)
+static bool withdraws_readiness(const struct blx__agent_step *step)
+{
+	return (step->is_readiness || step->seen == BLX_SERVICE_RUNNING) &&
+	       step->readiness == BLX_READINESS_NOT_READY;
+}
+
+void blx__agent_evidence_poll(
+	struct blx__agent_entry *entry, const struct blx__agent_step *step, bool is_due)
 {
 	if (!is_due && entry->report == 0) {
 		entry->evidence.owed_ns = 0;
-	} else if (blx__agent_is_answered(entry) && !blx__unit_is_up(&entry->status)) {
+	} else if (withdraws_readiness(step) ||
+		   (blx__agent_is_answered(entry) && !blx__unit_is_up(&entry->status))) {
 		owe(entry); /* also behind another report, or in the pause after a failed one */
 	}
 }

@@ -17,7 +17,8 @@ void blx__agent_evidence_sent(struct blx__agent_entry *entry, const struct blx__
 void blx__agent_evidence_ended(struct blx__agent_entry *entry, int code);
 
 /* Call at each step of the entry. is_due: it has something to report. */
-void blx__agent_evidence_poll(struct blx__agent_entry *entry, bool is_due);
+void blx__agent_evidence_poll(
+	struct blx__agent_entry *entry, const struct blx__agent_step *step, bool is_due);
 
 enum blx__report_state {
 	BLX__REPORT_HOLDS,

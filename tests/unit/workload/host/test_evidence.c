@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/host/run/agent_evidence.h"
+
+#include "core/base/time.h"
+#include "support/test.h"
+
+static uint64_t mono_ns(void *data)
+{
+	return BLX__NS_PER_S;
+}
+
+Test(evidence, a_failed_check_is_owed_behind_another_report)
+{
+	static const struct blx__agent_ops ops = {.mono_ns = mono_ns};
+	static struct blx__agent agent = {.ops = &ops};
+	static struct blx__agent_entry entry = {.agent = &agent,
+		.revision = 1,
+		.report = 1,
+		.known = true,
+		.status.active = BLX_UNIT_ACTIVE,
+		.evidence.may_say_ready = true};
+	struct blx__agent_step step = {.is_readiness = true, .readiness = BLX_READINESS_READY};
+
+	blx__agent_evidence_poll(&entry, &step, true);
+	cr_assert_eq(blx__agent_report_state(&entry, 2 * BLX__NS_PER_S), BLX__REPORT_HOLDS);
+	step.readiness = BLX_READINESS_NOT_READY;
+	blx__agent_evidence_poll(&entry, &step, true);
+	cr_assert_eq(blx__agent_report_state(&entry, 2 * BLX__NS_PER_S), BLX__REPORT_OVERDUE);
+}
