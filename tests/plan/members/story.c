@@ -307,6 +307,12 @@ static void start_web(char **args)
 	must(blx_service_start(story.client, "web", NULL, &story.error));
 }
 
+static void recover(char **args)
+{
+	must(blx_put(
+		story.client, "/:config/recovered.fence", "true", 4, NULL, NULL, &story.error));
+}
+
 static void kill_member(char **args)
 {
 	must(blx_testcluster_kill(story.cluster, member_of(args[0]), &story.error));
@@ -430,6 +436,7 @@ static void mend_links(char **args)
 static const struct script_command phrases[] = {
 	{"given the setting * is *", set_setting},
 	{"given services are sharded", shard},
+	{"given the cluster was recovered", recover},
 	{"given web runs on * as *", run_on}, /* its definition, in JSON */
 	{"given web stops slowly on *", slow_stops},
 	{"when web crashes on *", crash},

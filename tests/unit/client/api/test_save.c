@@ -3,9 +3,11 @@
 #include "support/test.h"
 
 #include "client/handle/client.h"
+#include "cluster/embed/node.h"
 #include "cluster/serve/images.h"
 #include "one_fixture.h"
 
+#include <semaphore.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -53,6 +55,55 @@ Test(save, a_file_that_was_not_read_to_its_end_stays, .init = begin_remote, .fin
 	}
 	cr_assert_eq(save(1), BLX_EBUSY);
 	cr_assert_neq(access(dirs_path(&one.dirs, "1.db.part"), F_OK), 0);
+}
+
+static sem_t may_work;
+static sem_t has_worked;
+
+static void hold_worker(struct blx__work *work)
+{
+	while (sem_wait(&may_work) != 0) {
+	}
+}
+
+static void on_worked(struct blx__work *work)
+{
+	(void)sem_post(&has_worked);
+}
+
+static void submit_hold(struct blx__post *post)
+{
+	static struct blx__work work = {.run = hold_worker, .done = on_worked};
+
+	blx__list_init(&work.link);
+	blx__env_submit(one.node->env, BLX__QUEUE_WORK, &work);
+}
+
+static void release_worker(void)
+{
+	(void)sem_post(&may_work);
+	while (sem_wait(&has_worked) != 0) {
+	}
+}
+
+Test(save, a_file_whose_client_has_given_up_blocks_no_later_save, .init = begin, .fini = end)
+{
+	static struct blx__post post = {.cb = submit_hold};
+	struct blx__ask ask = {.op = BLX__OP_SNAP_MAKE, .timeout_ms = 50};
+	struct blx__answer answer;
+
+	cr_assert_eq(sem_init(&may_work, 0, 0), 0);
+	cr_assert_eq(sem_init(&has_worked, 0, 0), 0);
+	cr_assert_eq(save(0), 0);
+	blx__env_post(one.node->env, &post);
+	for (unsigned i = 0; i < BLX__SAVES_MAX; i++) {
+		cr_expect_eq(blx__client_call(one.client, &ask, &answer, NULL), BLX_ETIMEOUT);
+		blx__answer_finish(&answer);
+	}
+	release_worker();
+	blx__env_post(one.node->env, &post); /* it ends after the files are written */
+	release_worker();
+	cr_assert_eq(save(1), 0, "%s", one.error.message);
 }
 
 Test(save, a_wrong_path_blocks_no_later_save, .init = begin_remote, .fini = end)
