@@ -2,6 +2,7 @@
 /* Waits for the stored outcome of a start, a restart or a stop (service/outcome.h). */
 #include "workload/api/service.h"
 
+#include "core/os/cancel.h"
 #include "client/kit/await.h"
 #include "client/kit/change.h"
 #include "client/kit/load.h"
@@ -12,6 +13,7 @@
 #include "core/base/texts.h"
 #include "store/record/service/outcome.h"
 #include "store/record/table/public.h"
+#include "store/record/vm/vm.h"
 
 #include <string.h>
 
@@ -22,9 +24,9 @@ struct waiter {
 		struct blx__service service;
 		struct blx__vm vm;
 	} record;
-	uint64_t revision; /* of the last read; 0: none yet */
-	bool is_ready;     /* by the verdict, like the next */
-	char cause[BLX_CAUSE_SIZE];
+	uint64_t revision;          /* of the last read; 0: none yet */
+	bool has_proof;             /* service/outcome.h */
+	char cause[BLX_CAUSE_SIZE]; /* by the verdict */
 };
 
 static const struct blx__requests *waiter_requests(const struct waiter *waiter)
@@ -70,6 +72,34 @@ static int waiter_read(struct waiter *waiter, blx_client *client, blx_error *err
 	return waiter_load(waiter, client, BLX_READ_LINEARIZABLE, error);
 }
 
+/* The VM's record cannot tell whether a former cluster may run it. The leader has asked its service
+ * before it stores an outcome. A client that may not read the service must believe the VM's record.
+ */
+static bool waiter_has_proof_of_stop(const struct waiter *waiter, blx_client *client)
+{
+	const struct blx__request_wait *wait = waiter->wait;
+	blx_read_opts opts = {sizeof opts, .timeout_ms = blx__left_ms(wait->until_ns),
+		.consistency = BLX_READ_LINEARIZABLE};
+	BLX__CLEANUP_FREE struct blx__service *service = NULL;
+	bool is_stopped;
+	int rv;
+
+	if (!blx__vm_is_at_rest(&waiter->record.vm) ||
+		(wait->request != 0 && waiter->record.vm.requests.outcomes_count > 0)) {
+		return false;
+	}
+	service = blx__malloc(sizeof *service);
+	rv = service != NULL ? blx__cancel_keep(blx__record_load(client, BLX_RECORD_SERVICE,
+				       wait->name, &opts, service, NULL, NULL))
+			     : BLX_ENOMEM;
+	if (rv != 0) {
+		return rv == BLX_ENOENT || rv == BLX_EPERM;
+	}
+	is_stopped = blx__service_is_stopped(service);
+	blx__record_clear(BLX_RECORD_SERVICE, service);
+	return is_stopped;
+}
+
 /* The stop of a service does not depend on its node, so it spares that request. */
 static void waiter_read_verdict(struct waiter *waiter, blx_client *client)
 {
@@ -84,7 +114,10 @@ static void waiter_read_verdict(struct waiter *waiter, blx_client *client)
 	} else {
 		verdict = blx__service_verdict(service, NULL, 0, waiter->cause);
 	}
-	waiter->is_ready = verdict == BLX_VERDICT_READY;
+	waiter->has_proof =
+		waiter->kind == BLX_RECORD_VM && waiter->wait->wanted != BLX_SERVICE_RUNNING
+			? waiter_has_proof_of_stop(waiter, client)
+			: verdict == BLX_VERDICT_READY;
 	blx__verdict_reader_finish(&reader);
 }
 
@@ -121,16 +154,16 @@ static const struct blx__outcome *waiter_find_outcome(
 
 	if (wait->request == 0) {
 		if (is_vm) {
-			blx__vm_judge(vm, wait->wanted, waiter->is_ready, present);
+			blx__vm_judge(vm, wait->wanted, waiter->has_proof, present);
 		} else {
-			blx__service_judge(service, wait->wanted, waiter->is_ready, present);
+			blx__service_judge(service, wait->wanted, waiter->has_proof, present);
 		}
 		return present->result != BLX__RESULT_PENDING ? present : NULL;
 	}
 	if (is_vm) {
-		blx__vm_add_outcomes_v5(vm, waiter->is_ready);
+		blx__vm_add_outcomes_v5(vm, waiter->has_proof);
 	} else {
-		blx__service_add_outcomes_v5(service, waiter->is_ready, wait->is_restart);
+		blx__service_add_outcomes_v5(service, waiter->has_proof, wait->is_restart);
 	}
 	return blx__requests_find(waiter_requests(waiter), wait->request);
 }

@@ -132,15 +132,22 @@ static bool requests_are_open(const struct blx__requests *requests)
 	return blx__requests_last(requests) > requests_ended(requests);
 }
 
+bool blx__requests_overrule(struct blx__requests *requests)
+{
+	struct blx__outcome overruled;
+
+	if (requests_reversed(requests) <= requests_ended(requests)) {
+		return false;
+	}
+	outcome_init(&overruled, BLX__RESULT_OVERRULED);
+	requests_end(requests, requests_reversed(requests), &overruled);
+	return true;
+}
+
 /* outcome: that of the last request. */
 static void requests_settle(struct blx__requests *requests, struct blx__outcome *outcome)
 {
-	if (requests_reversed(requests) > requests_ended(requests)) {
-		struct blx__outcome overruled;
-
-		outcome_init(&overruled, BLX__RESULT_OVERRULED);
-		requests_end(requests, requests_reversed(requests), &overruled);
-	}
+	(void)blx__requests_overrule(requests);
 	if (outcome->result != BLX__RESULT_PENDING && requests_are_open(requests)) {
 		requests_end(requests, blx__requests_last(requests), outcome);
 	}
@@ -168,6 +175,12 @@ static void service_judge_start(
 	}
 }
 
+bool blx__service_is_stopped(const struct blx__service *service)
+{
+	return blx__service_has_ended(service) && service->node[0] == '\0' &&
+	       service->state == BLX_SERVICE_STOPPED && service->waiver != BLX_WAIVER_UNTRACED;
+}
+
 void blx__service_judge(const struct blx__service *service, int wanted, bool has_proof,
 	struct blx__outcome *ret_outcome)
 {
@@ -176,9 +189,7 @@ void blx__service_judge(const struct blx__service *service, int wanted, bool has
 		ret_outcome->result = BLX__RESULT_OVERRULED;
 	} else if (wanted == BLX_SERVICE_RUNNING) {
 		service_judge_start(service, has_proof, ret_outcome);
-	} else if (blx__service_has_ended(service) && service->node[0] == '\0' &&
-		   service->state == BLX_SERVICE_STOPPED &&
-		   service->waiver != BLX_WAIVER_UNTRACED) {
+	} else if (blx__service_is_stopped(service)) {
 		ret_outcome->result = BLX__RESULT_DONE;
 	}
 	ret_outcome->killed = ret_outcome->result == BLX__RESULT_DONE && service->killed;
@@ -248,7 +259,7 @@ void blx__vm_judge(
 		vm_judge_start(vm, has_proof, ret_outcome);
 	} else if (vm->wanted == BLX_SERVICE_RUNNING) {
 		ret_outcome->result = BLX__RESULT_OVERRULED;
-	} else if (blx__vm_is_at_rest(vm)) {
+	} else if (has_proof && blx__vm_is_at_rest(vm)) {
 		ret_outcome->result = BLX__RESULT_DONE;
 	}
 }

@@ -31,8 +31,15 @@ int64_t blx__requests_open(const struct blx__requests *requests, int wanted);
  * of the list counts as overruled. */
 const struct blx__outcome *blx__requests_find(const struct blx__requests *requests, int64_t number);
 
+/* Ends the open requests that a request for the other state has followed. False: there are none. */
+bool blx__requests_overrule(struct blx__requests *requests);
+
+/* Returns whether the service runs on no host, not even on one of a former cluster. */
+bool blx__service_is_stopped(const struct blx__service *service);
+
 /* Each sets the outcome that the record gives an open request for that state, without its numbers.
- * The result may be Pending. has_proof: what the record says of the unit is known to be current. */
+ * The result may be Pending. has_proof: what the record says of the unit is known to be current.
+ * For the stop of a VM, the proof is that its service is stopped. */
 void blx__service_judge(const struct blx__service *service, int wanted, bool has_proof,
 	struct blx__outcome *ret_outcome);
 void blx__vm_judge(

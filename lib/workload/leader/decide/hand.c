@@ -227,7 +227,9 @@ static void put_service(struct blx__hand *hand, const char *name, const struct b
 		return;
 	}
 	if (hand->scene->has_outcomes &&
-		!blx__scene_doubts_stop(hand->scene, service->wanted, service->shared)) {
+		blx__scene_doubts_stop(hand->scene, service->wanted, service->shared)) {
+		(void)blx__requests_overrule(&service->requests);
+	} else if (hand->scene->has_outcomes) {
 		blx__service_end_requests(service, false);
 	}
 	if (hand->scene->has_outcomes && blx__foreign_keys_block_host(service)) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Corrects those fields of a record that follow from the owner and the reported state. */
 #include "workload/leader/decide/deciders.h"
+#include "store/record/service/outcome.h"
 #include "workload/leader/decide/scene/recovery.h"
 #include "core/base/assert.h"
 #include "workload/leader/decide/gates.h"
@@ -240,12 +241,17 @@ void blx__plan_outcomes(struct blx__scene *scene, struct blx__moves *moves)
 	struct blx__hand hand;
 
 	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
-		bool is_due = service->has_outcome_due &&
-			      !blx__scene_doubts_stop(scene, service->wanted, service->shared);
-
-		if (scene->has_outcomes && (is_due || service->blocks_reports) && !service->moved &&
-			blx__hand_begin(&hand, scene, service->name)) {
+		if (!scene->has_outcomes ||
+			!(service->has_outcome_due || service->blocks_reports) || service->moved ||
+			!blx__hand_begin(&hand, scene, service->name)) {
+			continue;
+		}
+		if (service->blocks_reports ||
+			!blx__scene_doubts_stop(scene, service->wanted, service->shared) ||
+			blx__requests_overrule(&hand.service->requests)) {
 			blx__hand_end(&hand, moves, NULL); /* each write adds what is due */
+		} else {
+			blx__hand_drop(&hand);
 		}
 	}
 }

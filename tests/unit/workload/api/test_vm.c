@@ -269,3 +269,18 @@ Test(vm, an_address_must_be_that_of_a_host, .init = begin, .fini = end)
 	cr_assert_eq(define("a", "{\"networks\":[{\"address\":\"10.0.0.255/16\"}]}"), 0);
 	cr_assert_eq(define("a", "{\"networks\":[{\"address\":\"10.0.0.255/32\"}]}"), 0);
 }
+
+Test(vm, no_stop_is_done_while_a_former_cluster_may_run_it, .init = begin, .fini = end)
+{
+	one_own_put(&one, "/:config/recovered.fence", "true");
+	cr_assert_eq(define("a", "{}"), 0);
+	one_wait_for(&one, "/:services/a", "\"vm\":true");
+	one_own_put(
+		&one, "/:services/a", "{\"vm\":true,\"wanted\":\"Stopped\",\"state\":\"Unknown\"}");
+	opts.wait = 1;
+	opts.timeout_ms = 300;
+	cr_assert_eq(blx_vm_stop(one.client, "a", &opts, &one.error), BLX_ETIMEOUT);
+	cr_assert_eq(blx_delete(one.client, "/:config/recovered.fence", NULL, NULL, NULL), 0);
+	opts.timeout_ms = ONE_LONG_MS;
+	cr_assert_eq(blx_vm_stop(one.client, "a", &opts, &one.error), 0, "%s", one.error.message);
+}

@@ -321,7 +321,8 @@ static bool follow(struct step *step, struct blx__moves *moves)
 	step->vm.epoch = step->service.epoch;
 	if (step->hand.scene->has_outcomes) {
 		/* A VM runs only after a report under its token, and after its restart. */
-		blx__vm_end_requests(&step->vm, true);
+		blx__vm_end_requests(&step->vm, step->vm.wanted == BLX_SERVICE_RUNNING ||
+							blx__service_is_stopped(&step->service));
 	}
 	has_changed = write(step, BLX_RECORD_SERVICE, &step->old_service, &step->service);
 	if (has_changed) {
