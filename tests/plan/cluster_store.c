@@ -3,9 +3,11 @@
 #include "cluster_impl.h"
 
 #include "core/base/mem.h"
+#include "store/kv/json.h"
 #include "store/kv/path.h"
 #include "store/machine/command.h"
 #include "store/record/cluster/recover.h"
+#include "store/record/service/leftovers.h"
 
 #include <string.h>
 
@@ -77,12 +79,19 @@ void cluster_save(void)
 void cluster_restore(void)
 {
 	struct blx__image *image = backup != NULL ? backup : blx__machine_pin(fleet.feed.machine);
+	/* The first cluster has an empty id, and the others their number. */
+	json_t *note = json_pack(
+		"{s:o, s:[]}", "from_cluster", json_sprintf("%.0u", world.restores++), "hosts");
+	char *text;
 
 	backup = NULL;
 	(void)blx__image_each_item(image, restore_item, NULL);
+	(void)blx__image_each_item(image, blx__recovery_add_host, json_object_get(note, "hosts"));
 	blx__image_unref(image);
-	world.restores++;
-	feed_line(&fleet.feed, BLX__TXN_PUT, "/:config/recovered", "{}");
+	text = blx__json_text(note, JSON_COMPACT);
+	feed_line(&fleet.feed, BLX__TXN_PUT, "/:config/recovered", text);
+	blx__free(text);
+	json_decref(note);
 	(void)cluster_put("/:config/recovered.fence", BLX__RESTORE_FENCE_TEXT);
 	for (unsigned i = 0; i < world.count; i++) {
 		cluster_remove(world.hosts[i].base.name);

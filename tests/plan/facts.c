@@ -6,6 +6,7 @@
 #include "inputs.h"
 #include "ports.h"
 #include "programs.h"
+#include "store/record/service/leftovers.h"
 #include "store/record/service/definition.h"
 #include "store/record/table/fields.h"
 #include "store/record/service/ready.h"
@@ -80,6 +81,44 @@ static bool recovery_is_over(char **args)
 	(void)args;
 	json_decref(fence);
 	return fence == NULL;
+}
+
+static bool recovery_says(char **args)
+{
+	static const char key[] = ":config\0recovered.fence";
+	const struct blx__item *fence = blx__tree_get(
+		blx__machine_inside(fleet.feed.machine).tree, (const uint8_t *)key, sizeof key - 1);
+
+	return fence != NULL &&
+	       memmem(blx__item_value(fence), fence->value_len, args[0], strlen(args[0])) != NULL;
+}
+
+static unsigned decoded; /* in this look */
+static unsigned most_decoded;
+
+void __real_blx__scene_recovery_update(struct blx__scene *scene);
+void __wrap_blx__scene_recovery_update(struct blx__scene *scene);
+int __real_blx__leftovers_read(
+	const struct blx__tree *tree, const char *node, struct blx__leftovers *ret_leftovers);
+int __wrap_blx__leftovers_read(
+	const struct blx__tree *tree, const char *node, struct blx__leftovers *ret_leftovers);
+
+void __wrap_blx__scene_recovery_update(struct blx__scene *scene)
+{
+	decoded = 0;
+	__real_blx__scene_recovery_update(scene);
+}
+
+int __wrap_blx__leftovers_read(
+	const struct blx__tree *tree, const char *node, struct blx__leftovers *ret_leftovers)
+{
+	most_decoded = ++decoded > most_decoded ? decoded : most_decoded;
+	return __real_blx__leftovers_read(tree, node, ret_leftovers);
+}
+
+static bool has_decoded_at_most(char **args)
+{
+	return most_decoded <= strtoul(args[0], NULL, 10);
 }
 
 static bool came_from(char **args)
@@ -253,6 +292,11 @@ static bool record_contains(const char *dir, char **args)
 static bool vm_has(char **args)
 {
 	return record_contains("vms", args);
+}
+
+static bool vm_lacks(char **args)
+{
+	return !vm_has(args);
 }
 
 static bool service_has(char **args)
@@ -519,6 +563,7 @@ const struct fact facts[] = {
 	{"* says ...", says},
 	{"the VM * is *", vm_is_in_state},
 	{"the VM * has ...", vm_has},
+	{"the VM * lacks ...", vm_lacks},
 	{"the record of * has ...", service_has},
 	{"the record of * lacks ...", service_lacks},
 	{"the node record of * has ...", node_has},
@@ -537,6 +582,8 @@ const struct fact facts[] = {
 	{"host * has a tap", host_has_tap},
 	{"host * has no tap", host_has_no_tap},
 	{"the recovery is over", recovery_is_over},
+	{"no look has decoded more than * reports", has_decoded_at_most},
+	{"the fence has the word *", recovery_says},
 };
 
 const size_t facts_count = sizeof facts / sizeof facts[0];

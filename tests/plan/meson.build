@@ -19,7 +19,8 @@ plan_fleet = [fixtures['feed'], fixtures['fleet']]
 plan_story = executable('plan-story', files('colocation.c', 'data_phrases.c', 'facts.c', 'inputs.c', 'jobs.c',
     'port_phrases.c',
     'period.c', 'plans.c', 'story.c'),
-  link_whole: plan_fleet + [plan_cluster], link_args: oracle_link_args, kwargs: member_args)
+  link_whole: plan_fleet + [plan_cluster], kwargs: member_args,
+  link_args: oracle_link_args + ['-Wl,--wrap=blx__leftovers_read,--wrap=blx__scene_recovery_update'])
 foreach name : [
     'vip', 'vip-definition', 'vip-hosts', 'vip-rollout',
     'address', 'adoption', 'beside', 'companion', 'leftover-copy', 'leftover-none',
@@ -49,6 +50,7 @@ foreach name : [
     'namesake-upgraded', 'namesake-vm',
     'restored-hold', 'restored-hold-early', 'restored-hosts', 'restored-shared-data',
     'restored-late-host', 'restored-newer-data', 'restored-stop', 'restored-vm',
+    'restored-other-cluster', 'restored-no-host',
     'copies', 'copies-drain', 'copies-each-node', 'copies-failing', 'copies-maintenance', 'copies-ports', 'copies-units',
     'inputs', 'reload', 'reload-service', 'rollout', 'templates', 'templates-service',
     'rollout-bad-host', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',

@@ -51,3 +51,4 @@ when a client sets data_accepted of db to b
 when a client sets data_accepted of mail to b
 then db runs on b within 3 s
 then mail runs on b within 3 s
+then no look has decoded more than 4 reports

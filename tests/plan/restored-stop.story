@@ -12,3 +12,26 @@ then the record of db has "result":"Done" within 40 s
 then the record of log lacks "outcomes" for 5 s
 when the record of log says waiver HostOff
 then the record of log has "result":"Done" within 2 s
+
+# A stop of what is stopped adds no request, so the record itself has the doubt.
+given web is defined
+given the VM box is to run
+when an operator stops the VM box
+when 5 s pass
+when the cluster is restored
+when host a boots
+when host a joins again
+then web is Unknown for 5 s
+when an operator defines the VM box with stop_request 1
+then the VM box has "stop_request":1
+then the VM box lacks "outcomes" for 5 s
+
+# The stop overrules an earlier start at once.
+given mail is defined start_request 1 stop_request 2
+then the record of mail has "result":"Overruled" within 2 s
+then the record of mail lacks "result":"Done" for 5 s
+when a client deletes /:config/recovered.fence
+then web is Stopped within 2 s
+then web has no explanation
+then the VM box has "result":"Done" within 2 s
+then the record of mail has "result":"Done" within 2 s

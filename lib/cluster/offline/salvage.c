@@ -8,6 +8,7 @@
 #include "store/kv/path.h"
 #include "store/machine/keeps.h"
 #include "store/record/cluster/recover.h"
+#include "store/record/service/leftovers.h"
 #include "store/record/table/fields.h"
 
 #include <blixard/record.h>
@@ -63,7 +64,7 @@ static void note_key(uint8_t ret_key[BLX__KEY_LEN_MAX], size_t *ret_len)
 	POST(rv == 0);
 }
 
-/* Contains no time and no host name, so it is the same on every host. The caller frees it
+/* Depends only on its arguments, so it is the same on every host. The caller frees it
  * with blx__free(). */
 static char *note_text(const struct blx__image *image, struct blx__salvage_start start)
 {
@@ -78,7 +79,11 @@ static char *note_text(const struct blx__image *image, struct blx__salvage_start
 	root = json_pack("{s:s, s:I, s:I, s:I, s:s}", "from_cluster", cluster_id, "from_index",
 		(json_int_t)meta->index, "from_term", (json_int_t)meta->term, "from_revision",
 		(json_int_t)meta->revision, "salt", salt);
-	text = blx__json_text(root, JSON_COMPACT);
+	text = json_object_set_new(root, "hosts", json_array()) == 0 &&
+			       blx__image_each_item(image, blx__recovery_add_host,
+				       json_object_get(root, "hosts")) == 0
+		       ? blx__json_text(root, JSON_COMPACT)
+		       : NULL;
 	json_decref(root);
 	return text;
 }

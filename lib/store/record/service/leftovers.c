@@ -6,16 +6,81 @@
 #include "store/kv/path.h"
 #include "store/record/cluster/settings.h"
 
+#include <stdio.h>
 #include <string.h>
+
+static const struct blx__item *note_of(const struct blx__tree *tree)
+{
+	static const char key[] = ":config\0recovered";
+
+	return blx__tree_get(tree, (const uint8_t *)key, sizeof key - 1);
+}
 
 uint64_t blx__recovery_revision(const struct blx__tree *tree)
 {
-	static const char key[] = ":config\0recovered";
-	const struct blx__item *note = blx__tree_get(tree, (const uint8_t *)key, sizeof key - 1);
+	const struct blx__item *note = note_of(tree);
 
 	return note != NULL && blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_LEFTOVERS
 		       ? note->mod_revision
 		       : 0;
+}
+
+static json_t *parse_note(const struct blx__tree *tree, bool *ret_nomem)
+{
+	const struct blx__item *note = note_of(tree);
+
+	*ret_nomem = false;
+	return note != NULL ? blx__json_parse(blx__item_value(note), note->value_len, 0, ret_nomem)
+			    : NULL;
+}
+
+int blx__recovery_source(const struct blx__tree *tree, char ret_id[BLX__CLUSTER_ID_TEXT])
+{
+	bool nomem;
+	json_t *root = parse_note(tree, &nomem);
+	const char *id = json_string_value(json_object_get(root, "from_cluster"));
+
+	(void)snprintf(ret_id, BLX__CLUSTER_ID_TEXT, "%s", id != NULL ? id : "");
+	json_decref(root);
+	return nomem ? BLX_ENOMEM : 0;
+}
+
+bool blx__recovery_may_have_host(const struct blx__tree *tree, const char *node)
+{
+	bool nomem;
+	json_t *root = parse_note(tree, &nomem);
+	const json_t *hosts = json_object_get(root, "hosts");
+	bool may_have = !json_is_array(hosts);
+
+	for (size_t i = 0; !may_have && i < json_array_size(hosts); i++) {
+		const char *name = json_string_value(json_array_get(hosts, i));
+
+		may_have = name != NULL && strcmp(name, node) == 0;
+	}
+	json_decref(root);
+	return may_have;
+}
+
+int blx__recovery_add_host(const struct blx__item *item, void *hosts)
+{
+	const uint8_t *name;
+	bool nomem = false;
+	bool is_claimed;
+	json_t *root;
+	size_t len;
+
+	if (blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &len) !=
+		BLX_RECORD_HOST) {
+		return 0;
+	}
+	root = blx__json_parse(blx__item_value(item), item->value_len, 0, &nomem);
+	is_claimed = json_integer_value(json_object_get(root, "member")) != 0;
+	json_decref(root);
+	if (is_claimed &&
+		json_array_append_new(hosts, json_stringn((const char *)name, len)) != 0) {
+		return BLX_ENOMEM;
+	}
+	return nomem ? BLX_ENOMEM : 0;
 }
 
 /* The rows of a report take much memory, so only this field is decoded. */

@@ -21,6 +21,16 @@ extern const struct blx__record blx__leftovers_record;
  * source. 0: the cluster was not recovered, or its version has no such reports. */
 uint64_t blx__recovery_revision(const struct blx__tree *tree);
 
+/* Writes the id of the cluster that this one was recovered from; empty: none. BLX_ENOMEM. */
+int blx__recovery_source(const struct blx__tree *tree, char ret_id[BLX__CLUSTER_ID_TEXT]);
+
+/* Appends the name of a node that a host has claimed to a JSON array, which becomes "hosts" in the
+ * note of the recovery. Ignores other items. BLX_ENOMEM. */
+int blx__recovery_add_host(const struct blx__item *item, void *hosts);
+
+/* Returns false if that list is known to lack the node. */
+bool blx__recovery_may_have_host(const struct blx__tree *tree, const char *node);
+
 /* Reads the leftovers from a node's report. They are zeroed if it has none. BLX_ENOMEM. */
 int blx__leftovers_read(
 	const struct blx__tree *tree, const char *node, struct blx__leftovers *ret_leftovers);

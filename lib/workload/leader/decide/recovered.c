@@ -23,6 +23,12 @@ static void describe_wait(const struct blx__scene *scene, char ret_text[BLX__DET
 			"; services wait for %s to join; if that host is off: "
 			"blixard node confirm-off %s",
 			node->name, node->name);
+	} else if (node->facts.lease_fault_sum != 0) {
+		(void)snprintf(ret_text, BLX__DETAIL_MAX,
+			BLX__RESTORE_FENCE_TEXT
+			"; services wait for %s, which has no host lease; for the cause: "
+			"blixard node show %s",
+			node->name, node->name);
 	} else {
 		(void)snprintf(ret_text, BLX__DETAIL_MAX,
 			BLX__RESTORE_FENCE_TEXT

@@ -30,64 +30,89 @@ bool blx__data_may_be_newer(struct blx__scene *scene, const struct blx__scene_se
 		return false;
 	}
 	recovery = blx__scene_recovery(scene);
-	return recovery->unheard != NULL || recovery->has_stamps;
+	return recovery->unheard != NULL || recovery->stamps != NULL;
 }
 
 struct finding {
-	const char *node; /* borrowed; NULL: no host has newer data */
-	struct blx__kept_stamp stamp;
+	const char *node; /* borrowed; NULL: none */
+	const char *path; /* borrowed */
+	int64_t epoch;
 };
 
-static void search_node(struct blx__hand *hand, const char *node, struct finding *finding)
-{
-	/* Stands for those that a host has left out. */
-	struct blx__kept_stamp any = {
-		.path = "a directory", .id = -1, .epoch = hand->service->epoch};
-	struct blx__leftovers leftovers;
+/* Only a stamp of the source proves that its data is the newer one. Another cluster may be a trial,
+ * an ancestor of the source or an earlier recovery of it, and the host cannot tell which. */
+struct findings {
+	struct finding of_source;
+	struct finding of_other;
+	const char *overflow; /* borrowed; a node that has left out stamps, or NULL */
+};
 
-	blx__hand_note(hand, blx__leftovers_read(hand->scene->tree, node, &leftovers));
-	if ((uint64_t)leftovers.recovery != hand->scene->recovery.revision) {
-		return;
-	}
-	for (size_t i = 0; i < leftovers.stamps_count; i++) {
-		const struct blx__kept_stamp *stamp = &leftovers.stamps[i];
+static void search_node(
+	const struct blx__hand *hand, const struct blx__scene_stamps *of, struct findings *found)
+{
+	for (size_t i = 0; i < of->leftovers.stamps_count; i++) {
+		const struct blx__kept_stamp *stamp = &of->leftovers.stamps[i];
+		struct finding *finding =
+			of->is_of_source[i] ? &found->of_source : &found->of_other;
 
 		if (strcmp(stamp->service, hand->name) == 0 &&
 			blx__kept_stamp_is_newer(stamp, hand->service) &&
-			(finding->node == NULL || stamp->epoch >= finding->stamp.epoch)) {
-			*finding = (struct finding){node, *stamp};
+			(finding->node == NULL || stamp->epoch >= finding->epoch)) {
+			*finding = (struct finding){of->node, stamp->path, stamp->epoch};
 		}
 	}
-	if (finding->node == NULL && leftovers.has_more &&
-		blx__kept_stamp_is_newer(&any, hand->service)) {
-		*finding = (struct finding){node, any};
+	if (found->overflow == NULL && of->leftovers.has_more) {
+		found->overflow = of->node;
 	}
 }
 
-static void explain_finding(
+static void explain_proof(
 	const struct blx__hand *hand, const struct finding *finding, struct blx__why *ret_why)
 {
-	const char *verb = finding->stamp.id < 0 ? "may have run" : "has run";
-
-	ret_why->reason = BLX_REASON_NO_DATA;
 	if (hand->service->data.path[0] == '\0') {
 		(void)snprintf(ret_why->text, sizeof ret_why->text,
-			"since the backup, %.32s %s it with data in %.64s; declare that, or none: "
-			"blixard svc set %.63s --data PATH",
-			finding->node, verb, finding->stamp.path, hand->name);
+			"since the backup, %.32s has run it with data in %.64s; declare that, or "
+			"none: blixard svc set %.63s --data PATH",
+			finding->node, finding->path, hand->name);
 	} else {
 		(void)snprintf(ret_why->text, sizeof ret_why->text,
-			"since the backup, %.24s %s it on other data; to go on with that: blixard "
-			"svc data %.63s --accept %.63s",
-			finding->node, verb, hand->name, finding->node);
+			"since the backup, %.24s has run it on other data; to go on with that: "
+			"blixard svc data %.63s --accept %.63s",
+			finding->node, hand->name, finding->node);
 	}
+}
+
+/* Recommends no node and no directory. */
+static void explain_doubt(
+	const struct blx__hand *hand, const struct findings *found, struct blx__why *ret_why)
+{
+	bool has_data = hand->service->data.path[0] != '\0';
+	char facts[128];
+
+	if (found->of_other.node == NULL) {
+		(void)snprintf(facts, sizeof facts,
+			"since the backup, %.32s may have run it on other data", found->overflow);
+	} else if (found->of_source.node == NULL) {
+		(void)snprintf(facts, sizeof facts,
+			"%.32s has run it in a cluster that may be unrelated",
+			found->of_other.node);
+	} else {
+		(void)snprintf(facts, sizeof facts,
+			"%.24s has run it since the backup, and %.24s in a cluster that may be "
+			"unrelated",
+			found->of_source.node, found->of_other.node);
+	}
+	(void)snprintf(ret_why->text, sizeof ret_why->text, "%s; %s %.63s %s", facts,
+		has_data ? "choose the right data: blixard svc data"
+			 : "declare its data, or none: blixard svc set",
+		hand->name, has_data ? "--accept NODE" : "--data PATH");
 }
 
 bool blx__data_is_newer(struct blx__hand *hand, struct blx__why *ret_why)
 {
-	const struct blx__scene *scene = hand->scene;
-	const struct blx__scene_node *unheard = scene->recovery.unheard;
-	struct finding finding = {.node = NULL};
+	const struct blx__scene_recovery *recovery = blx__scene_recovery(hand->scene);
+	const struct blx__scene_node *unheard = recovery->unheard;
+	struct findings found = {.overflow = NULL};
 
 	if (hand->service->data.none || hand->service->data_accepted[0] != '\0') {
 		return false;
@@ -100,15 +125,18 @@ bool blx__data_is_newer(struct blx__hand *hand, struct blx__why *ret_why)
 			unheard->name, unheard->name);
 		return true;
 	}
-	for (size_t i = 0; i < scene->nodes_count; i++) {
-		search_node(hand, scene->nodes[i]->name, &finding);
+	for (const struct blx__scene_stamps *of = recovery->stamps; of != NULL; of = of->next) {
+		search_node(hand, of, &found);
 	}
-	if (finding.node == NULL && hand->code == 0) {
+	if (found.of_source.node == NULL && found.of_other.node == NULL && found.overflow == NULL) {
 		return false;
 	}
-	*ret_why = (struct blx__why){.reason = BLX_REASON_NONE};
-	if (finding.node != NULL) {
-		explain_finding(hand, &finding, ret_why);
+	ret_why->reason = BLX_REASON_NO_DATA;
+	if (found.of_source.node != NULL &&
+		(found.of_other.node == NULL || found.of_other.epoch < found.of_source.epoch)) {
+		explain_proof(hand, &found.of_source, ret_why);
+	} else {
+		explain_doubt(hand, &found, ret_why);
 	}
 	return true;
 }

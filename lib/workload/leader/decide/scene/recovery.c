@@ -1,18 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workload/leader/decide/scene/recovery.h"
 
+#include "core/base/mem.h"
 #include "store/record/cluster/recover.h"
 #include "store/record/service/host_id.h"
 #include "store/record/service/leftovers.h"
+
+#include <string.h>
 
 bool blx__scene_node_reports(const struct blx__scene *scene, const struct blx__scene_node *node)
 {
 	if (node->evicted || node->power.lacks_units) {
 		return false;
 	}
-	return node->claimed && !node->gone
-		       ? node->lease_ms > 0
-		       : scene->has_member != NULL && scene->has_member(node->name, scene->data);
+	if (node->claimed && !node->gone) {
+		return node->lease_ms > 0;
+	}
+	/* A client may have written a record under the name of a member that is no host. */
+	return scene->has_member != NULL && scene->has_member(node->name, scene->data) &&
+	       (node->claimed || blx__recovery_may_have_host(scene->tree, node->name));
 }
 
 /* The report of a former member stays until its node is handed over. */
@@ -34,10 +40,21 @@ static bool is_awaited(const struct blx__scene *scene, const struct blx__scene_n
 	       (!read_leftovers(scene, node, &leftovers) || leftovers.has_units);
 }
 
+void blx__scene_recovery_finish(struct blx__scene_recovery *recovery)
+{
+	while (recovery->stamps != NULL) {
+		struct blx__scene_stamps *first = recovery->stamps;
+
+		recovery->stamps = first->next;
+		blx__free(first);
+	}
+}
+
 void blx__scene_recovery_update(struct blx__scene *scene)
 {
 	struct blx__scene_recovery *recovery = &scene->recovery;
 
+	blx__scene_recovery_finish(recovery);
 	*recovery = (struct blx__scene_recovery){.revision = blx__recovery_revision(scene->tree)};
 	if (recovery->revision == 0 || !blx__restore_is_waiting(scene->tree)) {
 		return;
@@ -47,6 +64,30 @@ void blx__scene_recovery_update(struct blx__scene *scene)
 	}
 }
 
+/* False: out of memory. */
+static bool add_stamps(
+	struct blx__scene *scene, const char *node, const struct blx__leftovers *leftovers)
+{
+	struct blx__scene_stamps *stamps = blx__calloc(1, sizeof *stamps);
+	struct blx__scene_stamps **end = &scene->recovery.stamps;
+	char source[BLX__CLUSTER_ID_TEXT];
+
+	if (stamps == NULL || blx__recovery_source(scene->tree, source) != 0) {
+		blx__free(stamps);
+		return false;
+	}
+	stamps->node = node;
+	stamps->leftovers = *leftovers;
+	for (size_t i = 0; i < leftovers->stamps_count; i++) {
+		stamps->is_of_source[i] = strcmp(leftovers->stamps[i].cluster, source) == 0;
+	}
+	while (*end != NULL) {
+		end = &(*end)->next;
+	}
+	*end = stamps;
+	return true;
+}
+
 const struct blx__scene_recovery *blx__scene_recovery(struct blx__scene *scene)
 {
 	struct blx__scene_recovery *recovery = &scene->recovery;
@@ -54,10 +95,12 @@ const struct blx__scene_recovery *blx__scene_recovery(struct blx__scene *scene)
 	for (size_t i = 0; !recovery->is_known && i < scene->nodes_count; i++) {
 		const struct blx__scene_node *node = scene->nodes[i];
 		struct blx__leftovers leftovers;
+		bool is_unheard = read_leftovers(scene, node, &leftovers)
+					  ? leftovers.stamps_count > 0 &&
+						    !add_stamps(scene, node->name, &leftovers)
+					  : blx__scene_node_reports(scene, node);
 
-		if (read_leftovers(scene, node, &leftovers)) {
-			recovery->has_stamps = recovery->has_stamps || leftovers.stamps_count > 0;
-		} else if (recovery->unheard == NULL && blx__scene_node_reports(scene, node)) {
+		if (is_unheard && recovery->unheard == NULL) {
 			recovery->unheard = node;
 		}
 	}

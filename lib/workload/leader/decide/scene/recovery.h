@@ -3,7 +3,18 @@
 #ifndef BLX_PLAN_RECOVERY_H
 #define BLX_PLAN_RECOVERY_H
 
+#include "store/record/service/leftovers.h"
 #include "workload/leader/decide/scene/scene.h"
+
+/* A node's report, decoded once in a look. */
+struct blx__scene_stamps {
+	struct blx__scene_stamps *next; /* owned; in the order of the nodes */
+	const char *node;               /* borrowed */
+	struct blx__leftovers leftovers;
+	bool is_of_source[BLX__LEFTOVER_STAMPS_MAX]; /* the cluster that was recovered wrote it */
+};
+
+void blx__scene_recovery_finish(struct blx__scene_recovery *recovery);
 
 /* Sets revision and awaited in scene->recovery. Call in each look, when the scene has its nodes. */
 void blx__scene_recovery_update(struct blx__scene *scene);

@@ -12,6 +12,7 @@
 #include "store/record/cluster/recover.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/service/host_id.h"
+#include "workload/leader/decide/scene/recovery.h"
 
 #include <string.h>
 
@@ -25,6 +26,7 @@ void blx__scene_finish(struct blx__scene *scene)
 	size_t i;
 
 	blx_place_model_free(scene->model);
+	blx__scene_recovery_finish(&scene->recovery);
 	for (i = 0; i < BLX__SCENE_INDEXES; i++) {
 		blx__table_finish(&scene->indexes[i]);
 	}

@@ -315,8 +315,8 @@ struct blx__scene_recovery {
 		*awaited; /* holds up all services after a restore; NULL: none */
 	/* The rest is found when it is first needed. */
 	bool is_known;
-	bool has_stamps;                       /* some node has reported any */
 	const struct blx__scene_node *unheard; /* answers, and has not reported; NULL: none */
+	struct blx__scene_stamps *stamps;      /* owned; of each node that has reported any */
 };
 
 enum blx__scene_roll {
