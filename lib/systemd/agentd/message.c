@@ -218,9 +218,13 @@ int blx__agentd_get_watch(const void *data, size_t len, struct blx__unit_watch *
 		watch.address = get_address(&reader);
 	}
 	parts_decode(&reader, &watch.parts);
-	if (!blx__reader_done(&reader) || (watch.gated && watch.is_probe) ||
-		(watch.user != NULL && watch.program == NULL)) {
+	if (!blx__reader_done(&reader) || (watch.gated && watch.is_probe)) {
 		return BLX_EPROTO;
+	}
+	/* Only a command has these. To end the connection for them would fence all other units. */
+	if (watch.program == NULL) {
+		watch.user = NULL;
+		watch.is_delivered = false;
 	}
 	*ret_watch = watch;
 	return 0;

@@ -112,8 +112,6 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 	 */
 	if ((error->code == 0 || error->code == BLX_EFAILED) &&
 		(!call->was_up || unit->verb == BLX_UNIT_RESTART)) {
-		(void)snprintf(entry->program, sizeof entry->program, "%.*s", BLX__PROGRAM_LEN_MAX,
-			call->service->command);
 		blx__agent_user_watch(entry, call->service);
 	}
 	if (error->code == 0) {

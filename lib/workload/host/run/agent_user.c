@@ -5,7 +5,9 @@
 #include "core/base/format.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/service/run_user.h"
+#include "store/record/table/words.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* ---- the request ---------------------------------------------------------------- */
@@ -27,6 +29,9 @@ bool blx__agent_user_differs(
 
 void blx__agent_user_watch(struct blx__agent_entry *entry, const struct blx__service *service)
 {
+	(void)snprintf(entry->program, sizeof entry->program, "%.*s", BLX__PROGRAM_LEN_MAX,
+		service->command);
+	entry->watch.program = entry->program[0] != '\0' ? entry->program : NULL;
 	blx__service_run_user(entry->service, service, entry->user.wanted);
 	entry->watch.user = entry->user.wanted[0] != '\0' ? entry->user.wanted : NULL;
 	entry->watch.is_delivered = is_delivered(service);

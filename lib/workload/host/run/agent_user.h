@@ -9,7 +9,8 @@
  * program is delivered. */
 bool blx__agent_user_differs(
 	const struct blx__agent_entry *entry, const struct blx__service *service);
-/* Gives both to the next watch. Call whenever the entry takes the service's program. */
+/* Gives both to the watch, with the service's program. A driver may send the watch again at any
+ * time, so the three change only together. */
 void blx__agent_user_watch(struct blx__agent_entry *entry, const struct blx__service *service);
 
 /* Notes what the record says of the user. */

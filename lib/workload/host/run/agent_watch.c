@@ -122,7 +122,6 @@ void blx__agent_watch(struct blx__agent_entry *entry)
 	entry->known = false;
 	entry->watch.gated = !entry->stray && is_to_be_gated(entry);
 	entry->watch.stop_timeout_ms = (uint32_t)entry->wish.stop_ms;
-	entry->watch.program = entry->program[0] != '\0' ? entry->program : NULL;
 	entry->watch.address =
 		entry->address[0] != '\0' && !entry->wish.shared ? entry->address : NULL;
 	entry->watch.exclusive = !entry->wish.shared && !entry->stray;
@@ -261,7 +260,6 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 	}
 	blx__agent_set_unit(entry, service->manager, unit);
 	if (!entry->watches_former) {
-		(void)snprintf(entry->program, sizeof entry->program, "%s", program);
 		memcpy(entry->address, service->address, sizeof entry->address);
 		blx__agent_user_watch(entry, service);
 	}

@@ -105,6 +105,14 @@ Test(agentd_message, a_user_and_a_program_are_read_only_if_they_are_valid, .init
 	cr_assert_eq(blx__agentd_get_watch(buf.data, buf.len, &asking), 0);
 	cr_assert(asking.is_delivered && strcmp(asking.user, "app") == 0);
 
+	asking = watch;
+	asking.program = NULL;
+	asking.user = "app";
+	blx__buf_reset(&buf);
+	blx__agentd_put_watch(&buf, &asking);
+	cr_assert_eq(blx__agentd_get_watch(buf.data, buf.len, &asking), 0);
+	cr_assert_null(asking.user);
+
 	blx__buf_reset(&buf);
 	blx__agentd_put_status(
 		&buf, &status, &(struct blx__unit_watch){.run_user = "a", .run_uid = 7});
