@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #define START_TIMEOUT_MS 30000
+#define JOURNAL_SOCKET   "/run/systemd/journal/socket"
 
 struct session {
 	struct request *request; /* borrowed, like the next two */
@@ -57,7 +58,8 @@ static const char *field_of(const struct session *session, const char *name)
 	return text != NULL ? text : "unknown";
 }
 
-/* Returns false if the journal has not taken the entry. */
+/* Returns false if the journal has not taken the entry. libsystemd reports success if the socket is
+ * missing. */
 static bool audit(const struct session *session, const char *what)
 {
 	const char *subject = field_of(session, "subject");
@@ -66,7 +68,8 @@ static bool audit(const struct session *session, const char *what)
 	return sd_journal_send("MESSAGE=%s at %s in %s: %s:%s", subject, origin, session->name,
 		       what, (const char *)session->shown.data, "PRIORITY=%d", LOG_NOTICE,
 		       "SYSLOG_IDENTIFIER=" EXEC_TAG, "SUBJECT=%s", subject, "ORIGIN=%s", origin,
-		       "SERVICE=%s", session->name, NULL) >= 0;
+		       "SERVICE=%s", session->name, NULL) >= 0 &&
+	       access(JOURNAL_SOCKET, F_OK) == 0;
 }
 
 static void on_end(void *data, enum relay_end end)

@@ -13,6 +13,7 @@
 #include "store/record/deployment/copy.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/structs.h"
+#include "store/record/service/definition.h"
 #include "store/record/service/unit_of.h"
 #include "store/request/disk_copy.h"
 #include "store/request/exec.h"
@@ -180,15 +181,41 @@ static int key_of(const struct blx__channel_spec *spec, struct blx__key *ret_key
 	return blx__key_child(of->what, of->dir, spec->name, ret_key, error);
 }
 
+/* The process may have secrets and files that the definition no longer names. */
+static int permit_outdated(const struct blx__item *item, blx_error *error)
+{
+	BLX__CLEANUP_FREE struct blx__service *service = blx__calloc(1, sizeof *service);
+	int rv = service != NULL ? blx__record_decode(blx__record_of(BLX_RECORD_SERVICE),
+					   blx__item_value(item), item->value_len, service, error)
+				 : blx__error_set(error, BLX_ENOMEM, "out of memory");
+
+	if (rv != 0 || service == NULL) {
+		return rv;
+	}
+	blx__free(service->extra);
+	return service->started_with == 0 ||
+			       service->started_with == blx__service_command_digest(service)
+		       ? 0
+		       : blx__error_set(error, BLX_EPERM,
+				 "it runs with an earlier definition, so a command needs the right "
+				 "\"admin\"; restart it first");
+}
+
 /* A command can read all that its service gets. */
 static int permit_sources(struct blx__group *group, const struct blx__pass *pass,
 	const struct blx__subject *subject, const struct blx__key *key, blx_error *error)
 {
 	const struct blx__item *item = blx__catalog_get(blx__group_info(group)->catalog, key);
+	int rv;
 
-	return item != NULL ? blx__access_check_sources(
-				      pass, subject, blx__item_value(item), item->value_len, error)
-			    : 0;
+	if (item == NULL) {
+		return 0;
+	}
+	rv = blx__access_check_sources(
+		pass, subject, blx__item_value(item), item->value_len, error);
+	return rv != 0 || blx__pass_allows(pass, BLX__RIGHT_ADMIN, key->bytes, key->len)
+		       ? rv
+		       : permit_outdated(item, error);
 }
 
 int blx__channel_permit(struct blx__group *group, const struct blx__channel_spec *spec,

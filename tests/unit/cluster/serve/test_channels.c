@@ -496,6 +496,11 @@ Test(channels, a_command_needs_the_rights_of_a_definition_and_ends_with_its_clie
 	allow("/**", "svc");
 	cr_assert_eq(OPEN(1, EXEC, "far"), BLX_ECONFLICT);
 	cr_assert_eq(OPEN(1, EXEC, "web"), BLX_EINVAL);
+	put("/:services/old", "{\"state\":\"Running\",\"owner\":\"n2\",\"started_with\":7}");
+	cr_assert_eq(OPEN(1, EXEC, "old"), BLX_EPERM, "its process may have other secrets");
+	allow("/**", "admin");
+	cr_assert_eq(OPEN(1, EXEC, "old"), BLX_ECONFLICT, "only the node is wrong");
+	allow("/**", "svc");
 	cr_assert_eq(connections, 0);
 
 	cr_assert_eq(OPEN(1, EXEC, "db"), 0, "%s", last->text);
