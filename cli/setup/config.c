@@ -120,7 +120,9 @@ static void ensure_list(struct setup *setup)
 	if (kept != NULL && setup_change(setup, "restore " LIST_INSTALLED " from " LIST_KEPT)) {
 		file_write(setup, LIST_INSTALLED, kept, 0);
 	}
-	if (!is_trusted && opt_flag(&setup->ctx->args, OPT_TRUST_CLUSTER)) {
+	/* With --copy-list, the trust comes in one write with the lines that restrict it. */
+	if (!is_trusted && opt_flag(&setup->ctx->args, OPT_TRUST_CLUSTER) &&
+		!opt_flag(&setup->ctx->args, OPT_COPY_LIST)) {
 		file_add_line(setup, LIST_INSTALLED, "trust cluster", 0);
 	} else if (json_array_size(file_words(setup, in_force, NULL)) == 0) {
 		if (access(in_force, F_OK) != 0) {

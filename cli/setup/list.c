@@ -46,7 +46,10 @@ const char *list_offer(struct setup *setup)
 	const json_t *rules = own_rules(setup);
 
 	FOREACH_ITEM (rule, rules) {
-		if (setup_begins(json_string_value(rule), "program ")) {
+		if (setup_begins(json_string_value(rule), "program ") ||
+			(json_is_string(rule) &&
+				strstr(json_string_value(rule), " user=") != NULL) ||
+			setup_begins(json_string_value(rule), "exec ")) {
 			const char *digest = rules_digest(setup, rules);
 
 			return digest != NULL ? ctx_format(setup->ctx, " --copy-list %s:%s",
@@ -84,6 +87,11 @@ static const json_t *rules_of_node(struct ctx *ctx, const char *node)
 	return json_object_get(KEEP(ctx, status_take(text)), "rules");
 }
 
+static bool lacks_trust(struct setup *setup)
+{
+	return opt_flag(&setup->ctx->args, OPT_TRUST_CLUSTER) && !config_trusts_cluster(setup);
+}
+
 static json_t *rules_lacking(struct setup *setup, const json_t *rules)
 {
 	json_t *lacking = KEEP(setup->ctx, json_array());
@@ -100,6 +108,9 @@ static json_t *rules_lacking(struct setup *setup, const json_t *rules)
 			!setup_is(json_string_value(rule), "trust cluster")) {
 			ctx_append_new(setup->ctx, lacking, json_incref(rule));
 		}
+	}
+	if (lacks_trust(setup)) {
+		ctx_append_new(setup->ctx, lacking, json_string("trust cluster"));
 	}
 	return lacking;
 }
@@ -118,7 +129,8 @@ void list_copy(struct setup *setup)
 	digest = strrchr(option, ':') + 1;
 	node = ctx_format(ctx, "%.*s", (int)(digest - 1 - option), option);
 	if (setup->is_dry) {
-		(void)setup_change(setup, "add to " LIST_INSTALLED " what %s allows", node);
+		(void)setup_change(setup, "add to " LIST_INSTALLED " what %s allows%s", node,
+			lacks_trust(setup) ? ", and: trust cluster" : "");
 		return;
 	}
 	rules = rules_of_node(ctx, node);

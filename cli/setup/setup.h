@@ -168,7 +168,7 @@ const char *invitation_create(struct setup *setup);
 /* ---- list.c: --copy-list ---- */
 
 /* Returns the option for the join line, after a blank. Empty: this host's list has no line
- * "program". */
+ * that restricts users. */
 const char *list_offer(struct setup *setup);
 void list_check_option(struct setup *setup);
 /* Adds the lines that the option names. Needs the member. */
