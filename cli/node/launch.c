@@ -14,6 +14,9 @@
 /* systemd's own exit status for a program that it cannot execute. */
 #define EXIT_EXEC 203
 
+/* As in lib/core/base/launcher.h. */
+#define HIDDEN_PREFIX "BLIXARD_ENV_"
+
 static void word_decode(char *word)
 {
 	const char *from = word;
@@ -28,6 +31,36 @@ static void word_decode(char *word)
 		}
 	}
 	*word = '\0';
+}
+
+/* The strings of the environment belong to this process. Each variable gets its name back, and
+ * replaces one that systemd has set. */
+static bool variables_restore(void)
+{
+	size_t len = strlen(HIDDEN_PREFIX);
+	size_t count = 0;
+	bool is_done = true;
+	char **given;
+
+	while (environ[count] != NULL) {
+		count++;
+	}
+	given = (char **)calloc(count + 1, sizeof *given);
+	if (given == NULL) {
+		return false;
+	}
+	memcpy((void *)given, (void *)environ, count * sizeof *given);
+	for (size_t i = 0; is_done && i < count; i++) {
+		if (strncmp(given[i], HIDDEN_PREFIX, len) == 0) {
+			char *name = strndup(given[i], strcspn(given[i], "="));
+
+			is_done =
+				name != NULL && unsetenv(name) == 0 && putenv(given[i] + len) == 0;
+			free(name);
+		}
+	}
+	free((void *)given);
+	return is_done;
 }
 
 /* Sets errno if not. A name without a slash is searched only when it is executed. */
@@ -99,7 +132,9 @@ void launch_if_asked(int argc, char **argv)
 		word_decode(argv[i]);
 	}
 	if (strcmp(argv[2], "--exec") == 0) {
-		(void)(strchr(words[0], '/') != NULL ? execv : execvp)(words[0], words);
+		if (variables_restore()) {
+			(void)(strchr(words[0], '/') != NULL ? execv : execvp)(words[0], words);
+		}
 	} else if (is_program(words[0])) {
 		_exit(0);
 	}

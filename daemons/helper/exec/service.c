@@ -3,6 +3,8 @@
 
 #include "env_file.h"
 
+#include "core/base/launcher.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -288,7 +290,10 @@ static int find_user(struct request *request, struct query *query, struct servic
 static void add_assignments(struct query *query, const json_t *list, struct service *service)
 {
 	for (size_t i = 0; i < json_array_size(list); i++) {
-		const char *item = item_at(list, i);
+		const char *given = item_at(list, i);
+		size_t prefix = strlen(BLX__LAUNCHER_PREFIX);
+		const char *item =
+			given + (strncmp(given, BLX__LAUNCHER_PREFIX, prefix) == 0 ? prefix : 0);
 		size_t len = strcspn(item, "=");
 		char *name = strndup(item, len);
 

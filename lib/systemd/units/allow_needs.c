@@ -41,7 +41,7 @@ struct search {
 struct need {
 	enum blx__allow_kind kind;
 	const struct family *value;
-	const char *drbd;
+	const char *drbd; /* of a credential: the options that its line needs */
 	bool is_of_check; /* of a command: it may run as the line says */
 };
 
@@ -98,6 +98,9 @@ static bool is_sample_allowed(const struct search *search, const struct blx__all
 	if (need->kind == BLX__ALLOW_PROGRAM) {
 		return blx__allow_rules_grant(rules, need->kind, name, search->user) !=
 		       BLX__GRANT_NONE;
+	}
+	if (need->kind == BLX__ALLOW_CREDENTIAL && need->drbd[0] != '\0') {
+		return blx__allow_rules_allow_readers(rules, name, by, need->drbd);
 	}
 	if (need->kind == BLX__ALLOW_DATA) {
 		return blx__allow_rules_find_data(rules, name, need->drbd, by) != NULL;
@@ -246,6 +249,28 @@ static void search_keys(struct search *search, enum blx__allow_kind kind, json_t
 
 /* ---- one service ---------------------------------------------------------------- */
 
+static void search_credentials(struct search *search, const json_t *record, const char *field)
+{
+	json_t *secrets = json_object_get(record, "secrets");
+	json_t *object = json_object_get(record, field);
+
+	for (void *at = json_object_iter(object); at != NULL;
+		at = json_object_iter_next(object, at)) {
+		const char *name = json_object_iter_key(at);
+		const json_t *given =
+			json_object_get(json_object_get(record, "file_options"), name);
+		char options[BLX__FILE_FORM_SIZE];
+		struct blx__file_form form;
+		bool is_wide = blx__file_form_parse(string_of(given), &form) == NULL &&
+			       blx__allow_form_needs_consent(&form, object == secrets,
+				       json_object_size(secrets) > 0, options);
+
+		family_set(&search->value, name, 0);
+		search_need(search, &(struct need){BLX__ALLOW_CREDENTIAL, &search->value,
+					    is_wide ? options : "", false});
+	}
+}
+
 static bool is_deployment(const json_t *record)
 {
 	return json_object_get(record, "copies") != NULL ||
@@ -356,8 +381,8 @@ static void search_service(struct search *search, const char *name, const json_t
 	}
 	search_commands(search, record, command);
 	search_keys(search, BLX__ALLOW_ENV, json_object_get(record, "env"));
-	search_keys(search, BLX__ALLOW_CREDENTIAL, json_object_get(record, "secrets"));
-	search_keys(search, BLX__ALLOW_CREDENTIAL, json_object_get(record, "files"));
+	search_credentials(search, record, "secrets");
+	search_credentials(search, record, "files");
 	search_data(search, record);
 	search_address(search, record);
 }

@@ -4,6 +4,8 @@
 #include "core/base/array.h"
 #include "core/base/assert.h"
 #include "core/base/c_locale.h"
+#include "core/base/file_form.h"
+#include "core/base/launcher.h"
 #include "core/base/mem.h"
 #include "store/record/table/names.h"
 #include "store/record/table/net.h"
@@ -28,7 +30,8 @@ static const struct {
 	{"\"user UID [unit=PATTERN]\", such as user 1000", {"unit"}},
 	{"\"address IP[/PREFIX] [unit=PATTERN]\", such as address 10.0.0.48/28", {"unit"}},
 	{"\"env PATTERN [unit=PATTERN]\", such as env DB_*", {"unit"}},
-	{"\"credential PATTERN [unit=PATTERN]\", such as credential db-password", {"unit"}},
+	{"\"credential PATTERN [owner=USER] [mode=OCTAL] [unit=PATTERN]\", such as credential pw",
+		{"unit", "owner", "mode"}},
 	{"\"data /PATTERN [drbd=NAME | copy=yes] [unit=PATTERN]\", such as data /srv/db",
 		{"unit", "drbd", "copy"}},
 	{"\"trust cluster\"", {NULL}},
@@ -54,6 +57,8 @@ struct line {
 	const char *scope;
 	bool has_copy; /* the option, with either value */
 	bool may_copy;
+	struct blx__file_form form;          /* of a credential */
+	char form_text[BLX__FILE_FORM_SIZE]; /* which user then points to */
 };
 
 static bool is_of_users(enum blx__allow_kind kind)
@@ -122,6 +127,19 @@ static int line_refuse(const blx_reader *reader, const struct line *line, const 
 	return blx_reader_fail(reader, 0, cause, word, meant, error);
 }
 
+/* Takes owner= or mode=. Returns false if it is not valid, or is repeated. */
+static bool line_take_form(struct line *line, bool is_owner, const char *value)
+{
+	struct blx__file_form *form = &line->form;
+	bool is_valid =
+		is_owner ? form->user[0] == '\0' && blx__file_form_set_owner(form, value) == NULL
+			 : form->mode == 0 && blx__file_form_set_mode(form, value) == NULL;
+
+	blx__file_form_format(form, line->form_text);
+	line->user = line->form_text;
+	return is_valid;
+}
+
 static int line_take_option(
 	const blx_reader *reader, struct line *line, const char *word, blx_error *error)
 {
@@ -141,6 +159,11 @@ static int line_take_option(
 			return line_refuse(reader, line, word, NULL, error);
 		}
 		line->scope = value;
+	} else if (line->kind == BLX__ALLOW_CREDENTIAL &&
+		   (strcmp(name, options[1]) == 0 || strcmp(name, options[2]) == 0)) {
+		if (!line_take_form(line, strcmp(name, options[1]) == 0, value)) {
+			return line_refuse(reader, line, word, NULL, error);
+		}
 	} else if (options[1] != NULL && strcmp(name, options[1]) == 0) {
 		if (line->user[0] != '\0') {
 			return blx_reader_fail(
@@ -301,12 +324,11 @@ static bool contains(const char *network, const char *address)
 	       blx__net_contains(&net, &own);
 }
 
-/* These choose the code of any program, also of the gate, which runs as root. */
-static bool is_loader_variable(const char *name)
+bool blx__variable_loads_code(const char *name)
 {
 	static const char *const patterns[] = {"LD_*", "GCONV_PATH", "GLIBC_TUNABLES", "LOCPATH",
 		"MALLOC_*", "NLSPATH", "OPENSSL_*", "SASL_PATH", "GNUTLS_*", "PATH", "ENV",
-		"BASH_ENV", "SHELLOPTS", "PS4", "IFS"};
+		"BASH_ENV", "SHELLOPTS", "PS4", "IFS", BLX__LAUNCHER_PREFIX "*"};
 
 	for (size_t i = 0; i < sizeof patterns / sizeof patterns[0]; i++) {
 		if (blx__allow_matches(patterns[i], name, 0)) {
@@ -354,7 +376,8 @@ static bool rule_matches(const struct blx__allow_rule *rule, const char *name)
 		return blx__allow_matches(rule->pattern, name, FNM_PATHNAME);
 	case BLX__ALLOW_ENV:
 		return strcmp(rule->pattern, name) == 0 ||
-		       (blx__allow_matches(rule->pattern, name, 0) && !is_loader_variable(name));
+		       (blx__allow_matches(rule->pattern, name, 0) &&
+			       !blx__variable_loads_code(name));
 	default:
 		return blx__allow_matches(rule->pattern, name, 0);
 	}
@@ -462,7 +485,12 @@ void blx__allow_rule_format(const struct blx__allow_rule *rule, struct blx__buf 
 {
 	append(buf, keywords[rule->kind]);
 	append_word(buf, "", rule->pattern);
-	if (rule->user[0] != '\0') {
+	if (rule->kind == BLX__ALLOW_CREDENTIAL) {
+		for (const char *at = rule->user; *at != '\0'; at++) {
+			append(buf, at == rule->user ? " " : "");
+			blx__buf_append(buf, *at == ',' ? " " : at, 1);
+		}
+	} else if (rule->user[0] != '\0') {
 		append_word(buf, rule->kind == BLX__ALLOW_DATA ? "drbd=" : "user=", rule->user);
 	}
 	if (rule->may_copy) {

@@ -7,7 +7,7 @@
  *	user UID [unit=PATTERN]
  *	address IP[/PREFIX] [unit=PATTERN]
  *	env PATTERN [unit=PATTERN]
- *	credential PATTERN [unit=PATTERN]
+ *	credential PATTERN [owner=USER[:GROUP]] [mode=OCTAL] [unit=PATTERN]
  *	data PATTERN [drbd=NAME | copy=yes] [unit=PATTERN]
  *	program UNIT-PATTERN [user=PATTERN,...]
  *	exec UNIT-PATTERN [user=PATTERN,...]
@@ -45,8 +45,10 @@ enum blx__allow_kind {
 
 struct blx__allow_rule {
 	enum blx__allow_kind kind;
-	char *pattern;     /* owned; the next two are in the same allocation */
-	const char *user;  /* units/allow_user.h; may be empty. Of data: the DRBD resource */
+	char *pattern; /* owned; the next two are in the same allocation */
+	/* units/allow_user.h; may be empty. Of data: the DRBD resource. Of a credential: its
+	 * options, as in base/file_form.h. */
+	const char *user;
 	const char *scope; /* empty: all */
 	bool may_copy;     /* of data: a migration may read and replace the directory */
 	size_t line;       /* its number in the text */
@@ -93,6 +95,9 @@ void blx__allow_data_line(const char *path, const char *drbd, char *ret_line, si
 /* Returns whether rules has all lines of former, in their order. */
 bool blx__allow_rules_extend(
 	const struct blx__allow_rules *rules, const struct blx__allow_rules *former);
+
+/* Returns whether the variable chooses the code of any program. No wildcard allows it. */
+bool blx__variable_loads_code(const char *name);
 
 /* fnmatch() in the C locale. */
 bool blx__allow_matches(const char *pattern, const char *name, int flags);

@@ -8,9 +8,11 @@
 #include <string.h>
 
 /* Bounds the search for hidden lines, which compares pairs. */
-#define HIDERS_MAX 2048
+#define HIDERS_MAX  2048
 
-#define WILDCARDS  "*?[\\"
+#define MEMBER_USER "blixard"
+
+#define WILDCARDS   "*?[\\"
 
 /* ---- users ---------------------------------------------------------------------- */
 
@@ -51,7 +53,11 @@ static enum blx__grant names_grant(const char *names, const char *user)
 
 bool blx__allow_rule_allows_user(const struct blx__allow_rule *rule, const char *user)
 {
-	return rule->user[0] == '\0' || names_grant(rule->user, user) == BLX__GRANT_NAMED;
+	if (rule->user[0] ==
+		'\0') { /* the member could read the secrets of a unit of its own user */
+		return rule->kind != BLX__ALLOW_COMMAND || strcmp(user, MEMBER_USER) != 0;
+	}
+	return names_grant(rule->user, user) == BLX__GRANT_NAMED;
 }
 
 void blx__allow_rule_default_user(
@@ -83,6 +89,49 @@ enum blx__grant blx__allow_rules_grant(const struct blx__allow_rules *rules,
 		}
 	}
 	return is_trusted && !has_line ? BLX__GRANT_NAMED : best;
+}
+
+/* ---- readers of secrets --------------------------------------------------------- */
+
+#define OTHERS_READ 0044U
+
+bool blx__allow_form_needs_consent(const struct blx__file_form *form, bool is_secret,
+	bool has_secrets, char ret_options[BLX__FILE_FORM_SIZE])
+{
+	struct blx__file_form wanted = *form;
+
+	wanted.is_template = false;
+	wanted.mode = (form->mode & OTHERS_READ) != 0 ? form->mode : 0;
+	blx__file_form_format(&wanted, ret_options);
+	return ret_options[0] != '\0' &&
+	       (is_secret || (form->is_template && has_secrets && (form->mode & 0004) == 0));
+}
+
+bool blx__allow_rules_allow_readers(const struct blx__allow_rules *rules, const char *name,
+	const char *unit, const char *options)
+{
+	struct blx__file_form wanted;
+
+	if (blx__file_form_parse(options, &wanted) != NULL) {
+		return false;
+	}
+	for (size_t i = 0; i < rules->count; i++) {
+		const struct blx__allow_rule *rule = &rules->list[i];
+		struct blx__file_form form;
+
+		if (rule->kind == BLX__ALLOW_TRUST ||
+			(rule->kind == BLX__ALLOW_CREDENTIAL &&
+				blx__allow_matches(rule->pattern, name, 0) &&
+				(rule->scope[0] == '\0' ||
+					blx__allow_matches(rule->scope, unit, 0)) &&
+				blx__file_form_parse(rule->user, &form) == NULL &&
+				strcmp(form.user, wanted.user) == 0 &&
+				strcmp(form.group, wanted.group) == 0 &&
+				(wanted.mode & OTHERS_READ & ~form.mode) == 0)) {
+			return true;
+		}
+	}
+	return false;
 }
 
 /* ---- hidden lines --------------------------------------------------------------- */

@@ -480,6 +480,49 @@ int blx__unit_input_allowed(const struct blx__unit_bus *bus, const char *unit, b
 		is_tied ? " unit=" : "", is_tied ? unit : "", bus->allow->path);
 }
 
+static bool has_secrets(const struct blx__delivery *delivery)
+{
+	struct blx__reader inputs = delivery->inputs;
+	struct blx__input input;
+
+	while (blx__delivery_next(&inputs, &input)) {
+		if (input.kind == BLX__INPUT_SECRET) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* The member chooses the owner and the mode, and must not get to read a secret by them. A filled
+ * template has a NUL where it takes a secret. */
+static int readers_allowed(const struct blx__allow_list *list, const char *unit,
+	const struct blx__delivery *delivery, const struct blx__input *input, blx_error *error)
+{
+	bool is_secret = input->kind == BLX__INPUT_SECRET;
+	char options[BLX__FILE_FORM_SIZE];
+	struct blx__file_form form;
+
+	(void)blx__file_form_parse(input->options, &form); /* the decoder has checked them */
+	if (!is_secret && form.is_template && (form.mode & 0004) != 0 && input->len > 0 &&
+		memchr(input->data, '\0', input->len) != NULL) {
+		return blx__error_set(error, BLX_EPERM,
+			"everybody can read the file %.64s, so it cannot take a secret",
+			input->name);
+	}
+	if (list == NULL ||
+		!blx__allow_form_needs_consent(&form, is_secret, has_secrets(delivery), options) ||
+		blx__allow_rules_allow_readers(&list->kept.rules, input->name, unit, options) ||
+		(list->choice == BLX__LIST_BOTH && blx__allow_rules_allow_readers(&list->file.rules,
+							   input->name, unit, options))) {
+		return 0;
+	}
+	options[strcspn(options, ",")] = strchr(options, ',') != NULL ? ' ' : '\0';
+	return blx__error_set(error, BLX_EPERM,
+		"this host does not allow these readers of a secret; add the line "
+		"\"credential %.64s %s unit=%.64s\" to %s",
+		input->name, options, unit, list->path);
+}
+
 int blx__unit_inputs_allowed(struct blx__unit_bus *bus, const char *unit,
 	const struct blx__delivery *delivery, blx_error *error)
 {
@@ -492,6 +535,9 @@ int blx__unit_inputs_allowed(struct blx__unit_bus *bus, const char *unit,
 			!blx__variable_is_port(input.name, input.text)) {
 			rv = blx__unit_input_allowed(
 				bus, unit, input.kind == BLX__INPUT_ENV, input.name, error);
+		}
+		if (rv == 0 && input.options != NULL) {
+			rv = readers_allowed(bus->allow, unit, delivery, &input, error);
 		}
 	}
 	return rv;

@@ -6,6 +6,7 @@
 #include "core/base/program_dir.h"
 #include "store/record/input/delivery.h"
 #include "store/record/service/unit_strings.h"
+#include "systemd/units/allow_rules.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -149,18 +150,19 @@ static int add_identifier(sd_bus_message *m, const char *program)
 }
 
 static int add_command(
-	sd_bus_message *m, const char *launcher, const char *const *argv, bool is_service)
+	sd_bus_message *m, const char *launcher, const char *const *argv, unsigned flags)
 {
 	const char **words;
 	int rv;
 
 	/* A host that runs only shared services needs no blixard command. */
-	if (survives_reload(argv) || launcher == NULL || access(launcher, X_OK) != 0) {
+	if ((flags & BLX__COMMAND_LAUNCHED) == 0 &&
+		(survives_reload(argv) || launcher == NULL || access(launcher, X_OK) != 0)) {
 		return blx__unit_exec_append(m, "ExecStart", argv);
 	}
 	words = launcher_words(launcher, argv);
 	rv = words != NULL ? blx__unit_exec_append(m, "ExecStart", words) : -ENOMEM;
-	if (rv >= 0 && is_service) {
+	if (rv >= 0 && (flags & BLX__COMMAND_OF_SERVICE) != 0) {
 		words[2] = BLX__LAUNCHER_FIND;
 		words[LAUNCHER_WORDS + 1] = NULL;
 		rv = blx__unit_exec_append(m, "ExecStartPre", words);
@@ -174,7 +176,7 @@ static int add_command(
 
 /* Its user cannot gain privileges by a setuid program of the host, such as sudo. */
 static int add_delivered(sd_bus_message *m, const char *launcher,
-	const struct blx__unit_setup *setup, bool is_service)
+	const struct blx__unit_setup *setup, unsigned flags)
 {
 	const char *program = setup->argv[0];
 	const char *argv[BLX__WORDS_MAX + 1] = {NULL};
@@ -190,20 +192,39 @@ static int add_delivered(sd_bus_message *m, const char *launcher,
 		argv[0] = path = blx__strjoin(
 			dir, "/", strncmp(program, "./", 2) == 0 ? program + 2 : program);
 	}
-	rv = argv[0] != NULL ? add_command(m, launcher, argv, is_service) : -ENOMEM;
+	rv = argv[0] != NULL ? add_command(m, launcher, argv, flags) : -ENOMEM;
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "WorkingDirectory", "s", dir);
 	return rv < 0 || strcmp(setup->user, "root") == 0
 		       ? rv
 		       : sd_bus_message_append(m, "(sv)", "NoNewPrivileges", "b", 1);
 }
 
+bool blx__unit_hides_variables(const struct blx__unit_setup *setup, const char *user)
+{
+	struct blx__delivery delivery = {.problem = ""};
+	struct blx__input input;
+
+	if (!setup->exclusive || user[0] == '\0' || strcmp(user, "root") == 0 ||
+		setup->inputs == NULL ||
+		blx__delivery_decode(setup->inputs, setup->inputs_len, &delivery) != 0) {
+		return false;
+	}
+	while (blx__delivery_next(&delivery.inputs, &input)) {
+		if (input.kind == BLX__INPUT_ENV &&
+			(setup->user != NULL || blx__variable_loads_code(input.name))) {
+			return true;
+		}
+	}
+	return false;
+}
+
 int blx__unit_command_append(sd_bus_message *m, const char *launcher,
-	const struct blx__unit_setup *setup, bool is_service)
+	const struct blx__unit_setup *setup, unsigned flags)
 {
 	PRE(setup->program_sha256 == NULL || setup->user != NULL); /* or it would run as root */
 
-	return setup->program_sha256 != NULL ? add_delivered(m, launcher, setup, is_service)
-					     : add_command(m, launcher, setup->argv, is_service);
+	return setup->program_sha256 != NULL ? add_delivered(m, launcher, setup, flags)
+					     : add_command(m, launcher, setup->argv, flags);
 }
 
 static int delivered_check(const struct blx__unit_setup *setup, blx_error *error)

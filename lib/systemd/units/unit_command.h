@@ -20,11 +20,21 @@
  * that name. */
 int blx__unit_exec_append(sd_bus_message *m, const char *name, const char *const *argv);
 
+enum blx__command_flags {
+	BLX__COMMAND_OF_SERVICE =
+		1,                /* the start fails if the program is missing, as for Type=exec */
+	BLX__COMMAND_LAUNCHED = 2 /* by the launcher, whatever its words are */
+};
+
+/* The gate of an exclusive unit runs as root, with the unit's variables. Returns whether they must
+ * therefore have BLX__LAUNCHER_PREFIX, for a command that runs as user. A definition without a user
+ * of its own needs the launcher only for a variable that loads code. */
+bool blx__unit_hides_variables(const struct blx__unit_setup *setup, const char *user);
+
 /* Adds the command of the setup as ExecStart=, and the directory of a delivered program. launcher
- * is the path of the blixard command; NULL: there is none. is_service: the start must fail if the
- * program is missing, as for Type=exec. */
+ * is the path of the blixard command; NULL: there is none. */
 int blx__unit_command_append(sd_bus_message *m, const char *launcher,
-	const struct blx__unit_setup *setup, bool is_service);
+	const struct blx__unit_setup *setup, unsigned flags);
 
 /* Checks that systemd takes the words and the variables of the setup, and that a relative program
  * stays in its directory. BLX_EINVAL. */

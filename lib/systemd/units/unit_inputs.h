@@ -63,9 +63,10 @@ void blx__unit_inputs_remove(const struct blx__unit_manager *manager, const char
 
 /* ---- unit_inputs_settings.c: the settings that name them ---- */
 
-/* Adds the properties of a transient unit. Returns a negative errno on failure. */
+/* Adds the properties of a transient unit. Returns a negative errno on failure. prefix precedes the
+ * name of each variable of the definition. */
 int blx__unit_inputs_append(sd_bus_message *m, const struct blx__unit_manager *manager,
-	const char *unit, const struct blx__unit_setup *setup);
+	const char *unit, const struct blx__unit_setup *setup, const char *prefix);
 
 /* Writes the drop-in of an installed unit, and removes earlier ones. It has the inputs, unless
  * delivery is NULL, and orders the unit before another, unless before is empty. *ret_sum is the

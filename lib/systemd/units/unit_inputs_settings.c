@@ -53,7 +53,7 @@ static int append_credential(sd_bus_message *m, const char *dir, const char *nam
 }
 
 int blx__unit_inputs_append(sd_bus_message *m, const struct blx__unit_manager *manager,
-	const char *unit, const struct blx__unit_setup *setup)
+	const char *unit, const struct blx__unit_setup *setup, const char *prefix)
 {
 	struct blx__delivery delivery = {.problem = ""};
 	char dir[BLX__INPUTS_PATH_SIZE];
@@ -71,8 +71,10 @@ int blx__unit_inputs_append(sd_bus_message *m, const struct blx__unit_manager *m
 		BLX__CLEANUP_FREE char *value = NULL;
 
 		if (input.kind == BLX__INPUT_ENV) {
+			BLX__CLEANUP_FREE char *name = blx__strjoin(prefix, input.name, "");
+
 			value = blx__unit_input_value(&delivery, &files, &input);
-			rv = append_variable(m, input.name, value);
+			rv = name != NULL ? append_variable(m, name, value) : -ENOMEM;
 		} else if (blx__input_is_credential(&input)) {
 			rv = append_credential(m, dir, input.name);
 		}

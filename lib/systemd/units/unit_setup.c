@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/assert.h"
+#include "core/base/launcher.h"
 #include "core/os/fd.h"
 #include "store/record/service/run_user.h"
 #include "store/record/input/file_options.h"
@@ -466,6 +467,7 @@ static int add_nothing(struct blx__unit_manager *manager, sd_bus_message *m, con
 sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const char *unit, const struct blx__unit_setup *setup, const char *user)
 {
+	bool hides = blx__unit_hides_variables(setup, user);
 	sd_bus_message *m = NULL;
 	/* The unit of a service that failed is kept until the next start, so that its cause
 	 * can be read. */
@@ -476,7 +478,9 @@ sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, s
 		return end(m, rv < 0 ? rv : add_nothing(manager, m, unit, setup));
 	}
 	rv = rv < 0 ? rv : add_type(m, setup);
-	rv = rv < 0 ? rv : blx__unit_command_append(m, manager->owner->guard_command, setup, true);
+	rv = rv < 0 ? rv
+		    : blx__unit_command_append(m, manager->owner->guard_command, setup,
+			      BLX__COMMAND_OF_SERVICE | (hides ? BLX__COMMAND_LAUNCHED : 0));
 	if (rv >= 0 && user[0] != '\0') {
 		rv = sd_bus_message_append(m, "(sv)", "User", "s", user);
 	}
@@ -496,7 +500,8 @@ sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, s
 		rv = rv < 0 ? rv : sd_bus_message_close_container(m);
 	}
 	if (rv >= 0 && setup->inputs != NULL) {
-		rv = blx__unit_inputs_append(m, manager, unit, setup);
+		rv = blx__unit_inputs_append(
+			m, manager, unit, setup, hides ? BLX__LAUNCHER_PREFIX : "");
 	}
 	if (rv >= 0 && setup->node != NULL) {
 		rv = add_setup(manager, m, unit, setup);
@@ -542,7 +547,7 @@ static sd_bus_message *check_message(struct blx__unit_manager *manager, sd_bus *
 	(void)snprintf(unit, sizeof unit, "%s-%016" PRIx64 ".service", tag,
 		blx__random_u64(manager->owner->env));
 	rv = begin(bus, unit, setup->service, "inactive-or-failed", &m);
-	rv = rv < 0 ? rv : blx__unit_command_append(m, launcher, setup, false);
+	rv = rv < 0 ? rv : blx__unit_command_append(m, launcher, setup, 0);
 	rv = rv < 0 ? rv
 		    : sd_bus_message_append(m, "(sv)(sv)(sv)(sv)", "Type", "s", "oneshot",
 			      "TimeoutStartUSec", "t", (uint64_t)setup->stop_timeout_ms * 1000,

@@ -156,6 +156,7 @@ expect 0 "as good" host_in 2 cat $files/echo.service/text
 echo "-- a missing owner fails the restart before anything stops"
 pid=$(host_in 1 systemctl show -P MainPID broker)
 blx svc set broker --file-option passwd=owner=nosuch
+host_in 1 sh -c 'echo "credential passwd owner=nosuch" >>/etc/blixard.units'
 expect 1 "this host has no user nosuch" blx svc restart broker --wait
 [ "$(host_in 1 systemctl show -P MainPID broker)" = "$pid" ] || fail "the broker has stopped"
 blx svc stop broker --wait

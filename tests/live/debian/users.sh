@@ -38,13 +38,14 @@ joins_and_serves() {
 		    update: {healthy_for: 0s}
 		    wanted: running
 	YAML
-	host_in 1 sh -c 'echo "program none.service" >/etc/blixard.units'
+	host_in 1 sh -c 'echo "# nothing yet" >/etc/blixard.units'
 	expect 0 "+ command /bin/sleep user=app unit=app.[0-9]*.service" \
 		host_in 1 blixard node allow /srv/shared/site.yaml
 	line=$(join_line)
 	b apply "$dir/shared/site.yaml" >/dev/null
 	expect 5 "has changed since the line was printed" \
-		host_in 2 bash -c "${line%:*}:$(printf %032d 0) --timeout 120s"
+		host_in 2 bash -c "${line%:*}:$(printf %032d 0) --trust-cluster --timeout 120s"
+	expect 1 "" host_in 2 grep -q "^trust cluster" /etc/blixard.units
 	expect 0 "add to /etc/blixard.units: command /bin/sleep user=app" host_in 2 bash -c "$line --timeout 120s"
 	until_true 120 users_are app "app app"
 	b deploy wait app >/dev/null
@@ -127,6 +128,9 @@ inside() {
 	expect 0 "" x db -- sh -c 'setsid sleep 600 & sleep 600 &'
 	until_true 60 has_no_command db.service
 	expect 0 'in db: runs as app: "nope"' host_in 2 journalctl -t blixard-exec SUBJECT=uid:0
+	host_in 2 mv /run/systemd/journal/socket{,.away}
+	says "does not take the audit entry" x db -- true || fail "a command has run without its audit"
+	host_in 2 mv /run/systemd/journal/socket{.away,}
 }
 
 delivered() {
@@ -135,15 +139,20 @@ delivered() {
 	mkdir -p "$dir/shared/shop/bin"
 	printf '#!/bin/sh\n[ $# = 0 ] && exec sleep infinity\necho "$(id -un) in $PWD"\n' >"$dir/shared/shop/bin/serve"
 	chmod +x "$dir/shared/shop/bin/serve"
-	host_in 2 sh -c 'printf "%s\n" shop.service "program shop.service" >>/etc/blixard.units'
+	host_in 2 sh -c 'printf "%s\n" shop.service "program shop.service" "env LD_LIBRARY_PATH" >>/etc/blixard.units'
 	b apply --wait - >/dev/null <<-YAML
 		services:
-		  shop: {on: n2, program: {path: $dir/shared/shop}, command: [./bin/serve], wanted: running}
+		  shop: {on: n2, program: {path: $dir/shared/shop}, command: [./bin/serve], wanted: running,
+		         env: {LD_LIBRARY_PATH: ./lib}}
 	YAML
 	digest=$(b svc status shop -o json | jq -er '.. | .sha256? // empty' | head -n 1)
 	expect 0 "blx-shop ($(host_in 2 id -u blx-shop))" b svc status shop
 	expect 0 "blx-shop in /" x shop -- ./bin/serve where
 	expect 0 "$digest" x shop -- pwd
+	expect 0 ./lib x shop -- printenv LD_LIBRARY_PATH
+	grep -qzx LD_LIBRARY_PATH=./lib "/proc/$(head -n 1 "$(group_of shop.service)/cgroup.procs")/environ" ||
+		fail "the program lacks its variable"
+	[[ " $(host_in 2 systemctl show -P Environment shop)" != *" LD_"* ]] || fail "the gate has the variable"
 	expect 1 "" x shop -- touch bin/other
 	b svc set shop --user root >/dev/null
 	until_true 60 says "lacks the line: program shop.service user=root" b svc can-run shop --node n2

@@ -118,6 +118,17 @@ Test(allow_check, the_user_of_a_definition_is_on_its_lines, .init = begin, .fini
 	says("\"hidden_by\":\"command /a user=old\"");
 }
 
+Test(allow_check, further_readers_of_a_secret_are_on_its_line, .init = begin, .fini = end)
+{
+	lacks("*\ncredential *\n",
+		"{\"a\":{\"secrets\":{\"s\":\"x\",\"own\":\"x\"},\"files\":{\"t\":\"/t\",\"f\":\"/"
+		"f\"},"
+		"\"file_options\":{\"s\":\"owner=u:g,mode=0440\",\"own\":\"mode=0600\","
+		"\"t\":\"template,owner=u\",\"f\":\"owner=u\"}}}",
+		"credential s owner=u:g mode=0440 unit=a.service\n"
+		"credential t owner=u unit=a.service\n");
+}
+
 Test(allow_check, a_hidden_line_is_a_warning, .init = begin, .fini = end)
 {
 	check("command /a # so far\ncommand   /a user=app\n", NULL);

@@ -2,9 +2,11 @@
 /* The list of a host, and what is never touched; no bus is there, and none is needed. */
 #include "core/os/text_file.h"
 #include "core/os/uv_env.h"
+#include "store/record/input/delivery_parts.h"
 #include "support/scratch.h"
 #include "support/test.h"
 #include "systemd/units/unit_allow.h"
+#include "systemd/units/unit_inputs.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -141,6 +143,7 @@ Test(unit_allow, a_definition_gets_no_user_that_the_list_does_not_grant, .init =
 		0, "%s", told.message);
 	cr_assert_str_eq(USER_OF(.program = "/any"), "");
 	cr_assert_str_eq(USER_OF(.program = "/any", .user = "app"), "app");
+	cr_assert_str_eq(USER_OF(.program = "/any", .user = "blixard"), "(refused)");
 	cr_assert_str_eq(USER_OF(.program = "/pinned"), "a");
 	cr_assert_str_eq(USER_OF(.program = "/pinned", .user = "b"), "b");
 	cr_assert_str_eq(USER_OF(.program = "/pinned", .user = "root"), "(refused)");
@@ -161,6 +164,47 @@ Test(unit_allow, a_definition_gets_no_user_that_the_list_does_not_grant, .init =
 	cr_assert_str_eq(USER_OF(.unit = "blixard-vip-a.service", .program = "/bin/true",
 				 .user = "a", .is_delivered = true),
 		"(refused)");
+	close_it(other);
+}
+
+/* Delivers the secret "pw", and a template "conf" that takes it. */
+static int deliver(struct blx__units *units, const char *of_secret, const char *of_template)
+{
+	const struct blx__input inputs[] = {
+		{BLX__INPUT_SECRET, "pw", "pw", (const uint8_t *)"x", 1, of_secret},
+		{BLX__INPUT_FILE, "conf", "/c", (const uint8_t *)"\0pw", 4, of_template}};
+	struct blx__delivery delivery = {.problem = ""};
+	struct blx__buf buf;
+	int rv;
+
+	blx__buf_init(&buf);
+	blx__delivery_encode_input(&buf, &inputs[0]);
+	blx__delivery_encode_input(&buf, &inputs[1]);
+	delivery.inputs = blx__reader_of(buf.data, buf.len);
+	rv = blx__unit_inputs_allowed(
+		(struct blx__unit_bus *)units, "web.service", &delivery, NULL);
+	blx__buf_finish(&buf);
+	return rv;
+}
+
+Test(unit_allow, a_secret_gets_no_reader_that_the_list_does_not_name, .init = begin, .fini = end)
+{
+	struct blx__units *other;
+
+	cr_assert_eq(open_with("credential *\ncredential pw owner=mq mode=0440\n"
+			       "credential pw owner=blixard unit=other.service\n"
+			       "credential conf mode=0444\n",
+			     &other),
+		0, "%s", told.message);
+	cr_assert_eq(deliver(other, "mode=0600", "template"), 0);
+	cr_assert_eq(deliver(other, "owner=mq", "template,mode=0440"), 0);
+	cr_assert_eq(deliver(other, "owner=mq,mode=0440", "template"), 0);
+	cr_assert_eq(deliver(other, "owner=blixard", "template"), BLX_EPERM);
+	cr_assert_eq(deliver(other, "owner=mq:blixard,mode=0440", "template"), BLX_EPERM);
+	cr_assert_eq(deliver(other, "owner=mq,mode=0444", "template"), BLX_EPERM);
+	cr_assert_eq(deliver(other, "mode=0440", "template"), BLX_EPERM);
+	cr_assert_eq(deliver(other, NULL, "template,owner=blixard"), BLX_EPERM);
+	cr_assert_eq(deliver(other, NULL, "template,mode=0444"), BLX_EPERM);
 	close_it(other);
 }
 
