@@ -185,12 +185,13 @@ static int add_delivered(sd_bus_message *m, const char *launcher,
 	int rv;
 
 	(void)snprintf(dir, sizeof dir, BLX__PROGRAM_DIR_FORMAT, setup->program_sha256);
-	for (size_t i = 0; i < BLX__WORDS_MAX && setup->argv[i] != NULL; i++) {
+	argv[0] = program;
+	for (size_t i = 1; i < BLX__WORDS_MAX && setup->argv[i] != NULL; i++) {
 		argv[i] = setup->argv[i];
 	}
 	if (program[0] != '/') {
-		argv[0] = path = blx__strjoin(
-			dir, "/", strncmp(program, "./", 2) == 0 ? program + 2 : program);
+		path = blx__strjoin(dir, "/", program + (strncmp(program, "./", 2) == 0 ? 2 : 0));
+		argv[0] = path;
 	}
 	rv = argv[0] != NULL ? add_command(m, launcher, argv, flags) : -ENOMEM;
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "WorkingDirectory", "s", dir);
