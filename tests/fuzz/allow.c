@@ -34,11 +34,15 @@ static void check_rules(const struct blx__allow_rules *rules)
 
 	for (size_t i = 0; i < rules->count; i++) {
 		const struct blx__allow_rule *rule = &rules->list[i];
+		struct blx__file_form form;
 
-		FUZZ_ALWAYS(
-			rule->pattern[0] != '\0' && strcspn(rule->user, ",") < BLX__USER_NAME_SIZE);
+		FUZZ_ALWAYS(rule->pattern[0] != '\0');
+		FUZZ_ALWAYS(rule->kind == BLX__ALLOW_CREDENTIAL
+				    ? blx__file_form_parse(rule->user, &form) == NULL
+				    : strcspn(rule->user, ",") < BLX__USER_NAME_SIZE);
 		FUZZ_ALWAYS(rule->user[0] == '\0' || rule->kind == BLX__ALLOW_COMMAND ||
-			    rule->kind == BLX__ALLOW_DATA || rule->kind >= BLX__ALLOW_PROGRAM);
+			    rule->kind == BLX__ALLOW_CREDENTIAL || rule->kind == BLX__ALLOW_DATA ||
+			    rule->kind >= BLX__ALLOW_PROGRAM);
 		FUZZ_ALWAYS(!rule->may_copy ||
 			    (rule->kind == BLX__ALLOW_DATA && rule->user[0] == '\0'));
 	}
@@ -101,6 +105,7 @@ static void seed(void)
 		"copy", "data /srv/* copy=no\ndata /srv/a drbd=r0\ndata /srv/a copy=yes unit=a*\n");
 	fuzz_seed_text(
 		"users", "command /a\ncommand /* user=a,b\nprogram a* user=a-*,root\nexec *\n");
+	fuzz_seed_text("readers", "credential pw owner=a:b mode=0440\ncredential * mode=0444\n");
 	fuzz_seed_text("mistakes",
 		"credentials pw\ncommand sh\nuser root\naddress 10.*\nunit\n"
 		"env A units=a\nenv A unit=\nenv A b\ncommand /a user=-\nunit \"a\n");

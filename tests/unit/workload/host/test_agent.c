@@ -323,6 +323,12 @@ Test(agent_acts, the_stop_of_a_replaced_command_is_reported, .init = begin, .fin
 	call_ends(BLX_UNIT_START);
 	tell(BLX_UNIT_ACTIVE);
 	feed_put(&fleet.feed, "/:services/web",
+		"{\"state\":\"Starting\",\"node\":\"A\",\"owner\":\"A\",\"seen_node\":\"A\","
+		"\"wanted\":\"Running\",\"epoch\":7,\"restart\":1}");
+	look();
+	call_ends(BLX_UNIT_RESTART);
+	cr_assert_null(fake.watch->program, "a driver may send the watch again at any time");
+	feed_put(&fleet.feed, "/:services/web",
 		"{\"state\":\"Running\",\"node\":\"A\",\"seen_node\":\"A\","
 		"\"wanted\":\"Stopped\",\"epoch\":7,\"command\":[\"/bin/new\"]}");
 	look();
