@@ -16,6 +16,7 @@ then db is Running within 90 s
 given host c
 when the node record of c says member 0 lease 0
 when the cluster is restored
+when all leaders restart
 when host a boots
 when host b boots
 when host a joins again

@@ -19,6 +19,7 @@ given the VM box is to run
 when an operator stops the VM box
 when 5 s pass
 when the cluster is restored
+when all leaders restart
 when host a boots
 when host a joins again
 then web is Unknown for 5 s
