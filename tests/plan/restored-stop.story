@@ -13,16 +13,16 @@ then the record of log lacks "outcomes" for 5 s
 when the record of log says waiver HostOff
 then the record of log has "result":"Done" within 2 s
 
-# A stop of what is stopped adds no request, so the record itself has the doubt.
+# A service that the backup has as stopped keeps that state. The stop of a VM waits for its service.
 given web is defined
-given the VM box is to run
+given the VM box runs on a
 when an operator stops the VM box
 when 5 s pass
 when the cluster is restored
 when all leaders restart
 when host a boots
 when host a joins again
-then web is Unknown for 5 s
+then web is Stopped for 5 s
 when an operator defines the VM box with stop_request 1
 then the VM box has "stop_request":1
 then the VM box lacks "outcomes" for 5 s
@@ -32,7 +32,5 @@ given mail is defined start_request 1 stop_request 2
 then the record of mail has "result":"Overruled" within 2 s
 then the record of mail lacks "result":"Done" for 5 s
 when a client deletes /:config/recovered.fence
-then web is Stopped within 2 s
-then web has no explanation
 then the VM box has "result":"Done" within 2 s
 then the record of mail has "result":"Done" within 2 s

@@ -63,11 +63,6 @@ def compare_items(member, old, is_recovered):
                       json.loads(now["value"]), where)
 
 
-def is_doubted(service):
-    """The old cluster may have started a service that had never run."""
-    return service.get("state") == service.get("wanted") == "Stopped" and not service.get("seen_node")
-
-
 def compare(member, old, is_recovered=False):
     member.wait_for_quorum()
     compare_items(member, old, is_recovered)
@@ -80,9 +75,6 @@ def compare(member, old, is_recovered=False):
             was = without(REPORTED + WAIVER, was)
         elif question in ("svc show local", "svc show mirrored") and is_recovered:
             was = without(COPIES, was)
-        if is_recovered and question.startswith("svc show") and is_doubted(was):
-            # A shared one waits only for hosts, which may be over already.
-            was = without(REPORTED + ("verdict",), was) | ({} if was.get("shared") else {"state": "Unknown"})
         assert_within(was, member.json(*question.split()), f"{member.name}: {question}")
 
 

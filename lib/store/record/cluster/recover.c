@@ -12,15 +12,6 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The old cluster may have started the service since. A last host keeps a stop open until the wait
- * is over. Without one, the state must. A run or a copy that has ended never starts again. */
-static bool seems_stopped(const struct blx__service *service)
-{
-	return service->seen_node[0] == '\0' && service->state == BLX_SERVICE_STOPPED &&
-	       service->wanted == BLX_SERVICE_STOPPED && !blx__service_is_job(service) &&
-	       service->copy_digest == 0;
-}
-
 /* The next owner gets a token of the new cluster, which is greater than all tokens of the
  * old one. No host of the new cluster is the last one, whatever its name and its id. The last host
  * of an exclusive service that was being migrated is cleared. Otherwise the migration would give
@@ -43,8 +34,6 @@ static void recover_service(struct blx__service *service)
 	}
 	if (service->wanted == BLX_SERVICE_RUNNING) {
 		memset(service->node, 0, sizeof service->node);
-	}
-	if (service->wanted == BLX_SERVICE_RUNNING || seems_stopped(service)) {
 		service->state = BLX_SERVICE_UNKNOWN;
 		(void)snprintf(service->detail, sizeof service->detail,
 			"the cluster was recovered: a host of the old one may still run it; see "

@@ -39,10 +39,7 @@ static void retire(struct blx__scene *scene, const struct blx__scene_service *se
 			hand.service->seen = BLX_SERVICE_STOPPED;
 			hand.service->seen_at = scene->time_ns;
 		}
-		/* A recovery explains the state Unknown, without a reason. */
-		if (service->reason == BLX_REASON_NODE_SILENT || blx__scene_is_stranded(service) ||
-			(service->state == BLX_SERVICE_UNKNOWN &&
-				service->reason == BLX_REASON_NONE)) {
+		if (service->reason == BLX_REASON_NODE_SILENT || blx__scene_is_stranded(service)) {
 			blx__explanations_clear(hand.service);
 		}
 		hand.service->waiver = BLX_WAIVER_NONE;
