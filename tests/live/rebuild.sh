@@ -70,7 +70,12 @@ if [ "$(id -u)" -eq 0 ]; then
 	expect 7 "run this as that user" rebuild a --force
 	chown -R 0 "$dir/a"
 fi
-expect 0 emptied rebuild a --force
+cp -a "$dir/a" "$dir/a.trial"
+expect 0 emptied rebuild a.trial --force
+copy=$dir/a/$(basename "$dir"/a.trial/before-rebuild-*)
+mkdir "$copy" # so the copy of the replica cannot be written
+expect 0 "warning: the replica of group 0 is emptied without a copy" rebuild a --force
+rmdir "$copy"
 up a
 join "$(invite b d)" d >/dev/null
 up d
@@ -99,13 +104,19 @@ ask one svc define lost
 until_true 20 learner_has lost
 crash one learner
 rm -r "$dir/one"
-mv "$dir/one.image" "$dir/one"
+cp -a "$dir/one.image" "$dir/one"
 up one
 for i in {1..4}; do ask one svc define "second$i"; done
 member learner
 until_true 30 has_ended learner
 grep -qx "group 1" "$dir/learner/diverged" || fail "$(cat "$dir/learner/diverged")"
 expect 0 emptied rebuild learner
+plan_recovery() {
+	"$BLIXARD" recover --from "$dir/learner" --from "$dir/one.image" --data-dir "$dir/unused" \
+		--name one --member one=127.0.0.1:1
+}
+expect 1 "that replica may have diverged" plan_recovery
+expect 1 "To take the replica of one instead" plan_recovery
 up learner
 until_true 30 on learner shard status --wait
 learner_has second4 || fail "the learner is settled before it has refilled its replica"

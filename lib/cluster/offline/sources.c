@@ -63,7 +63,13 @@ static int read_group(struct blx__sources *sources, struct member *member,
 	} else if (replica.image != NULL) {
 		member->has_replica[number] = !replica.is_in_doubt;
 		group->doubter = replica.is_in_doubt ? member : group->doubter;
-		(void)offer(group, member, &replica);
+		if (offer(group, member, &replica)) {
+			const struct blx__image_meta *meta = blx__image_meta(group->best.image);
+
+			group->survivor = member;
+			group->survivor_last =
+				(struct blx__io_floor){.term = meta->term, .index = meta->index};
+		}
 	}
 	return rv;
 }

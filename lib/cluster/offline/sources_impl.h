@@ -20,6 +20,10 @@ struct group {
 	const struct member *doubter; /* whose damaged log may have had more; NULL: none */
 	bool is_set_aside;            /* best is from before a rebuild, and has no voters */
 	uint64_t skipped;             /* the number of entries in the holes of best.image */
+
+	/* The best replica among those that are not set aside. */
+	const struct member *survivor; /* NULL: there is none */
+	struct blx__io_floor survivor_last;
 };
 
 struct blx__sources {

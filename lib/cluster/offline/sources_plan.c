@@ -48,6 +48,24 @@ static void say_member(const struct group *group, struct blx__buf *buf)
 	say_damaged(salvage, buf);
 }
 
+static void say_set_aside(const struct group *group, unsigned number, struct blx__buf *buf)
+{
+	blx__say(buf,
+		"  group %u: from %s before its rebuild, log index %" PRIu64 ", term %" PRIu64
+		": may be behind\n"
+		"    Warning: that replica may have diverged, and then has wrong data.\n",
+		number, group->member->identity.name, group->best.last_index,
+		blx__image_meta(group->best.image)->term);
+	if (group->survivor != NULL) {
+		blx__say(buf,
+			"    To take the replica of %s instead, with log index %" PRIu64
+			", term %" PRIu64 ",\n"
+			"    move the files before-rebuild-%03u-* out of the sources.\n",
+			group->survivor->identity.name, group->survivor_last.index,
+			group->survivor_last.term, number);
+	}
+}
+
 static void say_groups(const struct blx__sources *sources, struct blx__buf *buf)
 {
 	bool are_whole = true;
@@ -60,11 +78,7 @@ static void say_groups(const struct blx__sources *sources, struct blx__buf *buf)
 			continue;
 		}
 		if (group->is_set_aside) {
-			blx__say(buf,
-				"  group %u: from %s before its rebuild, log index %" PRIu64
-				", term %" PRIu64 ": may be behind\n",
-				i, group->member->identity.name, group->best.last_index,
-				blx__image_meta(group->best.image)->term);
+			say_set_aside(group, i, buf);
 			are_whole = false;
 			continue;
 		}
