@@ -9,6 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+static char deleted_key[FILES_SIZE]; /* a text that it has sealed */
+
+void files_delete_key(char **args)
+{
+	(void)snprintf(deleted_key, sizeof deleted_key, "%s", args[0]);
+}
+
 static struct blx__delivery decode(const struct blx__unit_setup *setup)
 {
 	struct blx__delivery delivery = {.problem = ""};
@@ -55,6 +62,11 @@ void files_update(struct unit *unit, const struct blx__unit_setup *setup, blx_er
 	struct blx__delivery delivery = decode(setup);
 	char files[FILES_SIZE];
 
+	if (deleted_key[0] != '\0' && memmem(setup->inputs, setup->inputs_len, deleted_key,
+					      strlen(deleted_key)) != NULL) {
+		(void)blx__error_set(error, BLX_EFAILED, "the key of a secret is gone");
+		return;
+	}
 	files_of(delivery, files);
 	if (strcmp(files, unit->files) == 0) {
 		return;

@@ -11,6 +11,8 @@ struct unit;
 int files_start(struct unit *unit, const struct blx__unit_call *call, blx_error *error);
 /* Performs BLX__UNIT_UPDATE. */
 void files_update(struct unit *unit, const struct blx__unit_setup *setup, blx_error *error);
+/* A phrase of stories. An update fails from now on if it has that sealed text. */
+void files_delete_key(char **args);
 
 /* Returns whether an input makes the program crash. setup may be NULL. */
 bool files_crash(const struct blx__unit_setup *setup);

@@ -10,6 +10,7 @@
 #include "story.h"
 
 #include "copies.h"
+#include "files.h"
 #include "inputs.h"
 #include "ports.h"
 #include "period.h"
@@ -721,6 +722,7 @@ static const struct script_command phrases[] = {
 	{"when the replica of * is current", inputs_confirm},
 	{"when a client puts * bytes at *", inputs_put_bytes},
 	{"when a client puts version * of the secret * as *", inputs_put_secret},
+	{"when the hosts lose the key that has sealed *", files_delete_key},
 	{"when the system records on * lag", inputs_lag},
 	{"when the system records on * catch up", inputs_catch_up},
 	{"given the cluster has version *", inputs_set_cluster_version},

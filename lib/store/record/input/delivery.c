@@ -203,6 +203,51 @@ bool blx__delivery_find(
 	return false;
 }
 
+static void reseal(
+	struct blx__input *secret, const struct blx__kept_id *id, const struct blx__tree *tree)
+{
+	const struct blx__item *items[] = {blx__source_item(tree, secret->kind, secret->text),
+		blx__kept_item(tree, id, secret->kind, secret->text)};
+	int64_t mark = blx__source_mark(secret->kind, secret->data, secret->len, 0);
+
+	for (size_t i = 0; mark != 0 && i < sizeof items / sizeof items[0]; i++) {
+		if (items[i] != NULL &&
+			mark == blx__source_mark(secret->kind, blx__item_value(items[i]),
+					items[i]->value_len, 0)) {
+			secret->data = blx__item_value(items[i]);
+			secret->len = items[i]->value_len;
+			return;
+		}
+	}
+}
+
+bool blx__delivery_reseal(
+	struct blx__buf *buf, const struct blx__service *service, const struct blx__tree *tree)
+{
+	struct blx__kept_id id = blx__kept_id_of(service);
+	struct blx__buf to = {.data = NULL};
+	struct blx__delivery delivery;
+	struct blx__input input;
+
+	if (blx__delivery_decode(buf->data, buf->len, &delivery) != 0) {
+		return true; /* nor can a host use it */
+	}
+	blx__buf_append(&to, buf->data, buf->len - blx__reader_left(&delivery.inputs));
+	while (blx__delivery_next(&delivery.inputs, &input)) {
+		if (input.kind == BLX__INPUT_SECRET) {
+			reseal(&input, &id, tree);
+		}
+		blx__delivery_encode_input(&to, &input);
+	}
+	if (!blx__buf_ok(&to)) {
+		blx__buf_finish(&to);
+		return false;
+	}
+	blx__buf_finish(buf);
+	*buf = to;
+	return true;
+}
+
 static bool are_options_valid(const struct blx__input *input)
 {
 	struct blx__file_form form;

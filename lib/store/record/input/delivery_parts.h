@@ -15,6 +15,11 @@ void blx__delivery_encode_input(struct blx__buf *buf, const struct blx__input *i
 void blx__delivery_encode_inputs(
 	struct blx__buf *buf, const struct blx__service *service, const struct blx__tree *tree);
 
+/* In a delivery of that service, replaces each secret whose version the store still has, because a
+ * new key may have sealed it. False: out of memory, and nothing has changed. */
+bool blx__delivery_reseal(
+	struct blx__buf *buf, const struct blx__service *service, const struct blx__tree *tree);
+
 /* Finds the secret or file with that name. */
 bool blx__delivery_find(
 	const struct blx__delivery *delivery, const char *name, struct blx__input *ret_input);

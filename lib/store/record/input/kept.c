@@ -7,6 +7,7 @@
 #include "core/base/source_digest.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/deployment/copy.h"
+#include "store/record/input/kept_all.h"
 #include "store/record/input/secret.h"
 
 #include <inttypes.h>
@@ -56,6 +57,24 @@ const struct blx__item *blx__kept_item(const struct blx__tree *tree, const struc
 		return NULL;
 	}
 	return blx__tree_get(tree, key.bytes, key.len);
+}
+
+static bool are_kept(const struct blx__tree *tree, const struct blx__kept_id *id,
+	enum blx__input_kind kind, const char *dict)
+{
+	BLX__DICT_FOREACH (name, dict) {
+		if (blx__kept_item(tree, id, kind, blx__dict_value(name)) == NULL) {
+			return false;
+		}
+	}
+	return true;
+}
+
+bool blx__kept_has_all(const struct blx__tree *tree, const struct blx__kept_id *id,
+	const char *secrets, const char *files)
+{
+	return are_kept(tree, id, BLX__INPUT_SECRET, secrets) &&
+	       are_kept(tree, id, BLX__INPUT_FILE, files);
 }
 
 const struct blx__item *blx__kept_resolve(const struct blx__tree *tree,

@@ -28,6 +28,7 @@ struct sources {
 	struct blx__buf delivery; /* empty: none */
 	int64_t digest;
 	uint64_t ports; /* a digest of those in its variables */
+	uint64_t stamp; /* of the store's sources when its secrets were resealed; 0: never */
 };
 
 /* As the fields reload_failed and reload_error. */
@@ -59,7 +60,7 @@ struct blx__agent_files {
 	struct sources changed;  /* of the change in flight */
 	struct blx__agent_ranges ranges;
 	struct failure refresh; /* valid while state.failed_facts is set */
-	struct failure change;  /* likewise for state.failed_change */
+	struct failure change;  /* the last one that the running sources have outlasted */
 	bool is_judged;         /* this process knows whether the files are current */
 	bool has_lost_sources;
 
@@ -100,6 +101,7 @@ static void reset(struct blx__agent_files *files)
 	}
 	files->update = NULL;
 	files->state = (struct blx__reload){.sent = BLX__RELOAD_WAIT};
+	files->change = (struct failure){.digest = 0};
 	files->is_judged = true;
 	files->has_lost_sources = false;
 	sources_move(&files->running, &(struct sources){.digest = 0});
@@ -159,16 +161,26 @@ void blx__agent_files_take(struct blx__agent_entry *entry, const struct blx__ser
 	}
 }
 
+/* A refused change must not hide that the unit's endpoints are outdated. */
 static struct failure failure_of(const struct blx__agent_files *files)
 {
-	if (files->state.failed_change != 0) {
+	bool has_failed_refresh = files->state.failed_facts != 0;
+	struct failure both = {.digest = files->change.digest};
+
+	if (files->state.failed_change == 0) {
+		return has_failed_refresh        ? files->refresh
+		       : files->has_lost_sources ? (struct failure){.cause = LOST_SOURCES}
+						 : (struct failure){.digest = 0};
+	}
+	if (!has_failed_refresh && !files->has_lost_sources) {
 		return files->change;
 	}
-	if (files->state.failed_facts != 0) {
-		return files->refresh;
-	}
-	return files->has_lost_sources ? (struct failure){.cause = LOST_SOURCES}
-				       : (struct failure){.digest = 0};
+	(void)snprintf(both.cause, sizeof both.cause,
+		"its templates are not kept current: %.80s; a change has failed: %.116s",
+		has_failed_refresh ? files->refresh.cause : "its member has restarted",
+		files->change.cause);
+	blx__text_cut_whole(both.cause);
+	return both;
 }
 
 bool blx__agent_files_are_unreported(const struct blx__agent_entry *entry)
@@ -217,7 +229,7 @@ static bool has_refused(const struct blx__agent_call *call)
 {
 	const struct blx__agent_files *files = call->entry->inputs.files;
 
-	return files->state.failed_change != 0 && files->change.digest == call->sources_digest;
+	return files->change.digest != 0 && files->change.digest == call->sources_digest;
 }
 
 static void start_with(
@@ -290,11 +302,21 @@ bool blx__agent_files_prepare(struct blx__agent_call *call, const struct blx__tr
 void blx__agent_files_started(struct blx__agent_entry *entry)
 {
 	struct blx__agent_files *files = entry->inputs.files;
+	struct failure change = {.digest = 0};
+	uint64_t failed_change = 0;
 
 	if (files == NULL) {
 		return;
 	}
+	/* A start with the same sources keeps the refusal, or the next one would take the change.
+	 */
+	if (files->running.delivery.len > 0 && files->starting.digest == files->running.digest) {
+		change = files->change;
+		failed_change = files->state.failed_change;
+	}
 	reset(files);
+	files->change = change;
+	files->state.failed_change = failed_change;
 	if (is_kept_current(entry->start.service)) {
 		sources_move(&files->running, &files->starting);
 	}
@@ -317,6 +339,7 @@ static void conclude(struct blx__agent_entry *entry, const blx_error *error)
 		entry->inputs.started = files->changed.digest;
 		entry->inputs.is_known = true;
 		files->has_lost_sources = false;
+		files->change = (struct failure){.digest = 0};
 		sources_move(&files->running, &files->changed);
 	}
 	blx__buf_finish(&files->changed.delivery);
@@ -328,6 +351,7 @@ static void conclude(struct blx__agent_entry *entry, const blx_error *error)
 		error->message[0] != '\0' ? error->message : blx_strerror(error->code));
 	blx__text_cut_whole(failure.cause);
 	*(is_change ? &files->change : &files->refresh) = failure;
+	failure = failure_of(files);
 	if (!is_same_failure(&before, &failure)) {
 		blx__log_event(BLX__LOGGED(UNIT_ERROR, agent->node, .service = entry->service,
 				       .code = error->code),
@@ -459,10 +483,6 @@ static void update_begin(struct blx__agent_entry *entry, const struct blx__tree 
 	if (service == NULL) {
 		return; /* the record has changed */
 	}
-	if (is_change && blx__agent_inputs_are_behind(service, tree)) {
-		service_free(service);
-		return;
-	}
 	update = blx__calloc(1, sizeof *update);
 	if (update != NULL) {
 		update->entry = entry;
@@ -496,7 +516,8 @@ static uint64_t change_of(const struct blx__agent_entry *entry, const struct blx
 {
 	const struct blx__agent_files *files = entry->inputs.files;
 
-	if (!files->reloads || !has_definition(entry) || !has_other_sources(entry, tree)) {
+	if (!files->reloads || !has_definition(entry) || !has_other_sources(entry, tree) ||
+		!blx__agent_inputs_are_reloaded(entry)) {
 		return 0;
 	}
 	return (blx__agent_inputs_stamp(entry) + ((uint64_t)files->manner << 32) +
@@ -512,7 +533,7 @@ static void recall(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		       !has_other_sources(entry, tree);
 	struct blx__service *service;
 
-	files->has_lost_sources = files->has_templates && !is_same && !has_change;
+	files->has_lost_sources = files->has_templates && !is_same;
 	if (!is_same || !(files->has_templates || files->reloads)) {
 		files->is_judged |= !has_change;
 		return;
@@ -520,6 +541,25 @@ static void recall(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	service = blx__agent_read(entry, tree);
 	if (service != NULL) {
 		(void)sources_read(&files->running, entry, tree, service);
+		service_free(service);
+	}
+}
+
+/* The key that has sealed the unit's secrets may be deleted after a rotation. */
+static void reseal(struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	struct sources *running = &entry->inputs.files->running;
+	struct blx__service *service;
+
+	(void)blx__agent_inputs_digest(entry, tree);
+	if (running->delivery.len == 0 || running->stamp == blx__agent_inputs_stamp(entry)) {
+		return;
+	}
+	service = blx__agent_read(entry, tree);
+	if (service != NULL) {
+		if (blx__delivery_reseal(&running->delivery, service, tree)) {
+			running->stamp = blx__agent_inputs_stamp(entry);
+		}
 		service_free(service);
 	}
 }
@@ -551,6 +591,7 @@ void blx__agent_files_poll(struct blx__agent_entry *entry, const struct blx__tre
 		view.is_current) {
 		recall(entry, tree, view.change != 0);
 	}
+	reseal(entry, tree);
 	view.facts = files->running.delivery.len > 0 ? facts_of(entry, tree) : 0;
 	action = blx__reload_poll(&files->state, &view);
 	if (action != BLX__RELOAD_WAIT) {

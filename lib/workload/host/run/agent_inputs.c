@@ -10,7 +10,7 @@
 #include "core/base/mem.h"
 #include "store/record/deployment/binding.h"
 #include "store/record/input/delivery.h"
-#include "store/record/input/kept.h"
+#include "store/record/input/kept_all.h"
 #include "store/record/cluster/settings.h"
 
 struct blx__agent_sources {
@@ -20,7 +20,8 @@ struct blx__agent_sources {
 	uint64_t revision; /* of the image that the stamp is of */
 	uint64_t stamp;    /* that the digest is of */
 	int64_t digest;    /* 0: unknown */
-	bool are_reloaded;
+	bool has_reload;
+	bool are_reloaded; /* as of the stamp */
 };
 
 /* Without memory, a change goes unnoticed until the record is written again. */
@@ -36,21 +37,10 @@ void blx__agent_inputs_take(struct blx__agent_entry *entry, const struct blx__se
 				  : NULL;
 	if (inputs->sources != NULL) {
 		inputs->sources->kept = blx__kept_id_of(service);
-		inputs->sources->are_reloaded = service->reload != 0;
+		inputs->sources->has_reload = service->reload != 0;
 		memcpy(inputs->sources->secrets, service->secrets, sizeof service->secrets);
 		memcpy(inputs->sources->files, service->files, sizeof service->files);
 	}
-}
-
-static bool are_kept(const struct blx__tree *tree, const struct blx__kept_id *id,
-	enum blx__input_kind kind, const char *dict)
-{
-	BLX__DICT_FOREACH (name, dict) {
-		if (blx__kept_item(tree, id, kind, blx__dict_value(name)) == NULL) {
-			return false;
-		}
-	}
-	return true;
 }
 
 /* A record without a binding may be one of 0.2.0, whose copies must not wait for the leader. */
@@ -74,13 +64,14 @@ static bool has_version(const struct blx__tree *tree, const struct blx__kept_id 
 	return has;
 }
 
-bool blx__agent_inputs_are_behind(const struct blx__service *service, const struct blx__tree *tree)
+/* With sharded services, a copy's record may arrive before its version and what that keeps. The
+ * copy would then get older contents. */
+static bool are_behind(const struct blx__service *service, const struct blx__tree *tree)
 {
 	struct blx__kept_id id = blx__kept_id_of(service);
 
 	return id.digest != 0 && blx__kept_is_allowed(tree) &&
-	       !(are_kept(tree, &id, BLX__INPUT_SECRET, service->secrets) &&
-		       are_kept(tree, &id, BLX__INPUT_FILE, service->files)) &&
+	       !blx__kept_has_all(tree, &id, service->secrets, service->files) &&
 	       !has_version(tree, &id);
 }
 
@@ -93,7 +84,7 @@ bool blx__agent_inputs_prepare(struct blx__agent_call *call, const struct blx__t
 	if (!blx__service_has_inputs(service)) {
 		return true;
 	}
-	if (blx__agent_inputs_are_behind(service, tree)) {
+	if (are_behind(service, tree)) {
 		return false;
 	}
 	blx__buf_init(&buf);
@@ -111,6 +102,14 @@ bool blx__agent_inputs_prepare(struct blx__agent_call *call, const struct blx__t
 	return true;
 }
 
+/* A copy without kept contents sees each put, as all others do at that moment. */
+static bool are_reloaded(const struct blx__agent_sources *sources, const struct blx__tree *tree)
+{
+	return sources->has_reload &&
+	       (sources->kept.digest == 0 ||
+		       blx__kept_has_all(tree, &sources->kept, sources->secrets, sources->files));
+}
+
 int64_t blx__agent_inputs_digest(const struct blx__agent_entry *entry, const struct blx__tree *tree)
 {
 	struct blx__agent_sources *sources = entry->inputs.sources;
@@ -124,6 +123,7 @@ int64_t blx__agent_inputs_digest(const struct blx__agent_entry *entry, const str
 		if (stamp != sources->stamp) {
 			sources->digest = blx__sources_digest(
 				tree, &sources->kept, sources->secrets, sources->files);
+			sources->are_reloaded = are_reloaded(sources, tree);
 		}
 		sources->stamp = stamp;
 		sources->revision = entry->agent->revision;
@@ -134,6 +134,11 @@ int64_t blx__agent_inputs_digest(const struct blx__agent_entry *entry, const str
 uint64_t blx__agent_inputs_stamp(const struct blx__agent_entry *entry)
 {
 	return entry->inputs.sources != NULL ? entry->inputs.sources->stamp : 0;
+}
+
+bool blx__agent_inputs_are_reloaded(const struct blx__agent_entry *entry)
+{
+	return entry->inputs.sources != NULL && entry->inputs.sources->are_reloaded;
 }
 
 void blx__agent_inputs_follow(struct blx__agent_entry *entry, const struct blx__tree *tree)

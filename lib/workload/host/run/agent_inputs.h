@@ -9,8 +9,7 @@
  * blx__agent_inputs_digest(). */
 uint64_t blx__agent_inputs_stamp(const struct blx__agent_entry *entry);
 
-/* With sharded services, a copy's record may arrive before its version and what that keeps. The
- * copy would then get older contents. */
-bool blx__agent_inputs_are_behind(const struct blx__service *service, const struct blx__tree *tree);
+/* Returns whether the unit is to take other sources by a reload, as of the same call. */
+bool blx__agent_inputs_are_reloaded(const struct blx__agent_entry *entry);
 
 #endif

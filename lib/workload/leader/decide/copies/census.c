@@ -4,7 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "placement/place.h"
-#include "store/record/input/kept.h"
+#include "store/record/input/kept_all.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/service/ports.h"
 
@@ -266,6 +266,11 @@ static bool locate(struct blx__copies *copies, struct blx__copy *copy)
 		.name = service->name, .cpu = service->cpu, .memory = service->memory};
 
 	copy->role = role_of(copies, service->copy_digest);
+	/* There is no version to fail. The copy still has other contents, and so is replaced. */
+	if (awaits_reload(copies, copy) && service->reload_failed == copies->reload_digest &&
+		!blx__rollout_is_on_trial(copies)) {
+		copy->role = BLX__TEMPLATE_ROLES;
+	}
 	copy->node = node != NULL ? (size_t)(node - copies->model->nodes) : BLX__NO_NODE;
 	if (node == NULL) {
 		return true;
@@ -314,6 +319,9 @@ static int64_t reload_digest_of(const struct blx__copies *copies)
 		return 0;
 	}
 	id = blx__kept_id_of(template);
+	if (!blx__kept_has_all(copies->scene->tree, &id, template->secrets, template->files)) {
+		return 0; /* its hosts reload nothing */
+	}
 	return blx__sources_digest(copies->scene->tree, &id, template->secrets, template->files);
 }
 
@@ -343,6 +351,11 @@ bool blx__copies_take_census(struct blx__copies *copies)
 	}
 	for (size_t i = 0; ok && i < copies->count; i++) {
 		classify(copies, &copies->list[i]);
+	}
+	/* The record says so only after this look, which must give the version no further copy. */
+	if (ok && copies->state != BLX__ROLLOUT_PAUSED &&
+		blx__rollout_has_failed_reload(copies, NULL)) {
+		copies->state = BLX__ROLLOUT_FAILED;
 	}
 	return ok;
 }

@@ -122,7 +122,7 @@ struct blx__copies {
 	bool has_stable; /* a copy of the stable template is staying or leaving */
 	size_t failed_nodes[BLX__TEMPLATE_ROLES]; /* with has_failed */
 	size_t created[BLX__TEMPLATE_ROLES];      /* by this look */
-	int64_t reload_digest;                    /* of the target's sources; 0: it has no reload */
+	int64_t reload_digest;                    /* of the target's sources; 0: none to reload */
 
 	size_t minimum;
 	unsigned last_number; /* of the copy that this look has created last */
@@ -319,7 +319,8 @@ bool blx__copies_can_reload(const struct blx__copies *copies, const struct blx__
 /* Gives such a copy the target's template. */
 void blx__copies_reload(struct blx__copies *copies, struct blx__copy *copy);
 
-/* Returns whether a copy has failed to take those of the target, and writes which and why. */
+/* Returns whether a copy has failed to take those of the target, and writes which and why. ret_why
+ * may be NULL. */
 bool blx__rollout_has_failed_reload(
 	const struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX]);
 

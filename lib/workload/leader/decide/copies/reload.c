@@ -16,7 +16,9 @@ bool blx__copies_can_reload(const struct blx__copies *copies, const struct blx__
 {
 	const struct blx__scene_service *service = copy->service;
 
-	return service->copy_base != 0 &&
+	return copies->reload_digest != 0 &&
+	       service->copy_digest != copies->versions[BLX__TARGET]->digest &&
+	       service->copy_base != 0 &&
 	       service->copy_base == copies->templates[BLX__TARGET].copy_base && copy->is_ready &&
 	       !service->is_suspended;
 }
@@ -64,10 +66,13 @@ bool blx__rollout_has_failed_reload(const struct blx__copies *copies, char ret_w
 	for (size_t i = 0; i < copies->count; i++) {
 		const struct blx__copy *copy = &copies->list[i];
 
-		if (copy->role == BLX__TARGET && copy->phase == BLX__COPY_STAYING &&
+		if (copy->role == BLX__TARGET &&
+			(copy->phase == BLX__COPY_STAYING || copy->was_staying) &&
 			!copy->is_reloaded &&
 			copy->service->reload_failed == copies->reload_digest) {
-			explain(copies, copy->service, ret_why);
+			if (ret_why != NULL) {
+				explain(copies, copy->service, ret_why);
+			}
 			return true;
 		}
 	}
