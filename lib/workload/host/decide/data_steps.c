@@ -24,6 +24,7 @@ void blx__data_wish_of(const struct blx__service *service, uint64_t created,
 				service->seen != BLX_SERVICE_FAILED,
 		.lacks_cause = blx__service_means(service, service->owner, host) &&
 			       service->seen == BLX_SERVICE_FAILED &&
+			       service->reason == BLX_REASON_NONE &&
 			       blx__explanation_of_host(service).reason == BLX_REASON_NONE,
 		.runs_unexplained = blx__service_means(service, service->owner, host) &&
 				    service->seen == BLX_SERVICE_RUNNING &&
