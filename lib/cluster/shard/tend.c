@@ -325,6 +325,15 @@ static bool may_follow_map(const struct blx__replica *replica)
 	       shards->map->version >= blx__group_inside(replica->group).holdings->map_floor;
 }
 
+/* Then only a full member can commit the deletes that free space (blx__disk_give_way()), so the map
+ * must not move leadership. */
+static bool is_majority_full(struct blx__group *group)
+{
+	char names[256];
+
+	return blx__disk_majority_is_full(group, names, sizeof names);
+}
+
 /* The planner takes leadership from a full member. But that member's replica of group 0 is stalled,
  * so it learns only that a newer map exists, and not which successor the map names. */
 static bool give_way_if_full(struct blx__replica *replica)
@@ -332,13 +341,12 @@ static bool give_way_if_full(struct blx__replica *replica)
 	const struct blx__shards *shards = replica->shards;
 	struct blx__group *group = replica->group;
 	uint64_t own = blx__group_own_id(group);
-	char names[256];
 	uint64_t id;
 
 	if (!blx__disk_is_full(group, own) ||
 		(blx__shards_map_is_current(shards) &&
 			shards->map->groups[replica->number].leader == own) ||
-		blx__disk_majority_is_full(group, names, sizeof names)) {
+		is_majority_full(group)) {
 		return false;
 	}
 	id = blx__changes_best_voter(group, blx__disk_is_full);
@@ -371,7 +379,8 @@ void blx__tend_tick(struct blx__replica *replica)
 	leader = blx__group_member(group, planned->leader);
 	if (leader != NULL && leader->id != blx__group_own_id(group) &&
 		leader->role == BLX__VOTER && keeps_up(replica, leader->id) &&
-		!blx__disk_is_full(group, leader->id) && transfer(replica, leader->id)) {
+		!blx__disk_is_full(group, leader->id) && !is_majority_full(group) &&
+		transfer(replica, leader->id)) {
 		return;
 	}
 	if (blx__shard_map_has_services(replica->shards->map, replica->number)) {
