@@ -79,7 +79,11 @@ void blx__budget_count(struct blx__group *group)
 		blx__space_need_add(&budget->need, &disk_of(link)->share.state);
 	}
 	if (budget->capacity == 0) {
-		budget->is_tight = false;
+		const struct blx__group *system = blx__group_system(group);
+		uint64_t plenty = blx__budget_plenty(system);
+
+		/* Just after a start, a nearly full disk is not measured yet. */
+		budget->is_tight = system->disk.free_bytes < plenty && log.free_bytes < plenty;
 		budget->is_short = false;
 		return;
 	}
@@ -187,7 +191,7 @@ void blx__budget_on_pinned(struct blx__group *group)
 
 	count_sessions(group);
 	share->pinned_content = content_of(group);
-	share->state.content = share->pinned_content;
+	blx__budget_count(group);
 }
 
 void blx__budget_on_recorded(struct blx__group *group)
