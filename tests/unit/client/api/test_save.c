@@ -91,18 +91,20 @@ Test(save, a_file_whose_client_has_given_up_blocks_no_later_save, .init = begin,
 	static struct blx__post post = {.cb = submit_hold};
 	struct blx__ask ask = {.op = BLX__OP_SNAP_MAKE, .timeout_ms = 50};
 	struct blx__answer answer;
+	unsigned timeouts = 0;
 
 	cr_assert_eq(sem_init(&may_work, 0, 0), 0);
 	cr_assert_eq(sem_init(&has_worked, 0, 0), 0);
 	cr_assert_eq(save(0), 0);
 	blx__env_post(one.node->env, &post);
 	for (unsigned i = 0; i < BLX__SAVES_MAX; i++) {
-		cr_expect_eq(blx__client_call(one.client, &ask, &answer, NULL), BLX_ETIMEOUT);
+		timeouts += blx__client_call(one.client, &ask, &answer, NULL) == BLX_ETIMEOUT;
 		blx__answer_finish(&answer);
 	}
 	release_worker();
 	blx__env_post(one.node->env, &post); /* it ends after the files are written */
 	release_worker();
+	cr_assert_eq(timeouts, BLX__SAVES_MAX);
 	cr_assert_eq(save(1), 0, "%s", one.error.message);
 }
 
