@@ -77,7 +77,7 @@ static void hint_verb(const struct ctx *ctx, const struct kind *kind, const char
 					   ? verb_find("logs", NULL)
 					   : kind_verb(kind, ctx->verb->name);
 
-	if (meant != NULL && meant->words_max == 1 && strcmp(ctx->verb->name, "status") != 0) {
+	if (meant != NULL && meant->words_min <= 1 && strcmp(ctx->verb->name, "status") != 0) {
 		hint(ctx, "blixard: did you mean \"blixard %s %s\"?", VERB_TITLE(meant), name);
 	}
 }
