@@ -261,7 +261,10 @@ static bool scan_object(struct decoder *decoder, const struct blx__record *recor
 		return false;
 	}
 	for (size_t i = 0; blx__json_enter(scan, '}', i, &more) && more; i++, field++) {
-		while (field < end && !skip_name(scan, field->name)) {
+		/* Most fields are absent, and their first letter tells. */
+		const char *first = scan->end - scan->at > 1 ? scan->at + 1 : "";
+
+		while (field < end && (field->name[0] != *first || !skip_name(scan, field->name))) {
 			field++;
 		}
 		if (field == end || !scan_value(decoder, record, field, base) ||

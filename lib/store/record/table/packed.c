@@ -132,12 +132,16 @@ const void *blx__packed_value(
 	const struct slot *slot = &packed->slots[field - packed->table->fields];
 	const char *value = (const char *)packed + slot->at;
 
+	if (slot->len == 0) {
+		*ret_count = 0;
+		return NULL;
+	}
 	if (field->type == BLX__FIELD_WORDS) {
 		*ret_count = blx__words_count(value, slot->len);
 	} else {
 		*ret_count = field->count_at != 0 ? slot->len / field->size : 0;
 	}
-	return slot->len > 0 ? value : NULL;
+	return value;
 }
 
 json_t *blx__packed_unknown(const struct blx__packed *packed)
