@@ -381,6 +381,7 @@ int blx__record_read(
 	const struct blx__record *record, const json_t *root, void *to, blx_error *error)
 {
 	struct read read = {.record = record, .error = error};
+	size_t keys = json_object_size(root);
 	size_t known = 0;
 	int rv = 0;
 	size_t i;
@@ -389,7 +390,7 @@ int blx__record_read(
 	if (!json_is_object(root)) {
 		return blx__error_set(error, BLX_EINVAL, "%s: must be a JSON object", record->what);
 	}
-	for (i = 0; rv == 0 && i < record->count; i++) {
+	for (i = 0; rv == 0 && i < record->count && known < keys; i++) {
 		const json_t *json = json_object_get(root, record->fields[i].name);
 
 		read.field = &record->fields[i];
@@ -399,7 +400,7 @@ int blx__record_read(
 				&read, json, at(to, read.field->at), at(to, read.field->count_at));
 		}
 	}
-	if (rv == 0 && known != json_object_size(root)) {
+	if (rv == 0 && known != keys) {
 		rv = keep_unknown(record, root, to, error);
 	}
 	if (rv != 0) {
