@@ -64,10 +64,9 @@ struct reader {
 
 /* ---- one summary ---------------------------------------------------------------- */
 
-/* Most values are empty, and need no call of the C library. */
 static void extend_key(struct reader *reader, const char *value)
 {
-	size_t len = value[0] != '\0' ? strlen(value) : 0;
+	size_t len = strlen(value);
 	size_t needed = reader->key_len + len + sizeof SEPARATOR;
 
 	if (needed > reader->key_size) {
@@ -80,9 +79,7 @@ static void extend_key(struct reader *reader, const char *value)
 		reader->key = key;
 		reader->key_size = 2 * needed;
 	}
-	if (len > 0) {
-		memcpy(reader->key + reader->key_len, value, len);
-	}
+	memcpy(reader->key + reader->key_len, value, len + 1);
 	memcpy(reader->key + reader->key_len + len, SEPARATOR, sizeof SEPARATOR);
 	reader->key_len += len + 1;
 }
@@ -93,11 +90,15 @@ static json_t *parse(const char *json)
 }
 
 /* A summary leaves out a value that is empty or NULL. */
-static void set_value(
+static inline void set_value(
 	struct reader *reader, const char *name, const char *value, json_t *(*make)(const char *))
 {
 	value = value != NULL ? value : "";
-	if (reader->draft == NULL) {
+	if (reader->draft == NULL && value[0] == '\0' &&
+		reader->key_len + sizeof SEPARATOR <= reader->key_size) {
+		/* Most values are empty, and need no call. */
+		memcpy(reader->key + reader->key_len++, SEPARATOR, sizeof SEPARATOR);
+	} else if (reader->draft == NULL) {
 		extend_key(reader, value);
 	} else if (value[0] == '\0') {
 		(void)json_object_del(reader->draft, name);
@@ -111,14 +112,19 @@ static void set_string(struct reader *reader, const char *name, const char *stri
 	set_value(reader, name, string, blx__json_escaped);
 }
 
+/* snprintf() would take a fiftieth of all that a service costs. */
 static void set_number(struct reader *reader, const char *name, int64_t number)
 {
 	char digits[24] = "";
+	char *first = digits + sizeof digits - 1;
 
-	if (number != 0) {
-		(void)snprintf(digits, sizeof digits, "%lld", (long long)number);
+	for (int64_t rest = number; rest != 0; rest /= 10) {
+		*--first = (char)('0' + llabs(rest % 10));
 	}
-	set_value(reader, name, digits, parse);
+	if (number < 0) {
+		*--first = '-';
+	}
+	set_value(reader, name, first, parse);
 }
 
 static void set_flag(struct reader *reader, const char *name, bool is_set)
