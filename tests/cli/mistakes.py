@@ -100,7 +100,8 @@ class Slips(WithMember):
         for mapping, line, cause in (("from: /:files/a\n        mode: 4755", 6, "from 0400 to 0644"),
                                      ("from: /:files/a\n        owner: a b", 6, "USER or USER:GROUP"),
                                      ("path: a.conf", 5, "unknown key"), ("owner: a", 5, "needs a source"),
-                                     ("from: [/:files/a]", 5, "single value"), ("from: /etc/passwd", 4, "below /:files")):
+                                     ("from: [/:files/a]", 5, "single value"),
+                                     ("from: /etc/passwd", 4, "below /:files")):
             with self.subTest(mapping=mapping):
                 ran = self.blixard("apply", "-", "-o", "json", "--check", code=2,
                                    stdin=f"{WEB}files:\n      a:\n        {mapping}")
@@ -109,7 +110,8 @@ class Slips(WithMember):
                 self.assertIn(cause, problem["message"])
 
     def test_a_mistake_in_a_template_is_an_error_before_anything_is_written(self):
-        user = ("services:\n  lb: {ports: {www: 80}, secrets: {pw: pw}, files: {up: {template: /:files/up, mode: 0444}}}\n"
+        user = ("services:\n  lb: {ports: {www: 80}, secrets: {pw: pw}, "
+                "files: {up: {template: /:files/up, mode: 0444}}}\n"
                 "  app: {ports: {http: 80}}\n")
         for template, cause in (("{{range app}}", "lacks its {{end}}"), ("{{port http}}", 'no port "http"'),
                                 ("{{value /:secrets/other}}", "have no"), ("{{value pw}}", "everybody")):

@@ -328,7 +328,7 @@ bool blx__variable_loads_code(const char *name)
 {
 	static const char *const patterns[] = {"LD_*", "GCONV_PATH", "GLIBC_TUNABLES", "LOCPATH",
 		"MALLOC_*", "NLSPATH", "OPENSSL_*", "SASL_PATH", "GNUTLS_*", "PATH", "ENV",
-		"BASH_ENV", "SHELLOPTS", "PS4", "IFS", BLX__LAUNCHER_PREFIX "*"};
+		"BASH_ENV", "SHELLOPTS", "PS4", "IFS", (BLX__LAUNCHER_PREFIX "*")};
 
 	for (size_t i = 0; i < sizeof patterns / sizeof patterns[0]; i++) {
 		if (blx__allow_matches(patterns[i], name, 0)) {

@@ -12,9 +12,11 @@ struct blx__strings {
 	struct blx__buf buf;
 };
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): string is the name that the loop declares */
 #define blx__strings_foreach(string, strings)                                                      \
 	for (const char *string = blx__strings_next(strings, NULL); (string) != NULL;              \
 		(string) = blx__strings_next(strings, string))
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 /* Returns the string behind previous, or the first one. NULL: none. */
 const char *blx__strings_next(const struct blx__strings *strings, const char *previous);

@@ -299,8 +299,9 @@ static bool is_program_error_due(const struct blx__poll *poll)
 	const blx_error *error = poll->view->program_error;
 	bool is_requested = wish->restart > wish->restarted || wish->seen == BLX_SERVICE_UNKNOWN;
 
-	if (error == NULL || !blx__agent_wish_is_to_run(wish) || !blx__unit_is_down(poll->status) ||
-		poll->state->ran || wish->seen == BLX_SERVICE_RUNNING ||
+	if (error == NULL || poll->status == NULL || !blx__agent_wish_is_to_run(wish) ||
+		!blx__unit_is_down(poll->status) || poll->state->ran ||
+		wish->seen == BLX_SERVICE_RUNNING ||
 		(wish->job_state == BLX__JOB_CLAIMED && poll->state->job.claims == 0)) {
 		return false;
 	}
