@@ -171,7 +171,7 @@ static int drain_and_undrain(bool is_completed)
 	OK(blx_host_set_maintenance(client, node, 1, LONG_MS, &error));
 	OK(blx_host_drain(client, node, 0, 0, &error));
 	OK(blx_async(client, await_drain, on_drained, node, &op, &error));
-	rig_sleep(1000);
+	rig_sleep(1000); /* until the wait has read the pending drain */
 	OK(blx_testcluster_cut(cluster, leader % 3 + 1, BLX_TESTCLUSTER_ALL, &error));
 	if (is_completed) {
 		OK(blx_service_stop(other, "web", &waiting, &error));
@@ -181,7 +181,7 @@ static int drain_and_undrain(bool is_completed)
 	OK(blx_host_set_maintenance(other, node, 0, 0, &error));
 	OK(blx_service_start(other, "web", &waiting, &error));
 	OK(blx_testcluster_heal(cluster, &error));
-	rig_sleep(LATE_MS);
+	rig_sleep(LATE_MS); /* until the waiter's replica has caught up */
 	blx_op_free(op);
 	return drained;
 }

@@ -59,7 +59,7 @@ static const char *path_fault(const char *base, const struct node *program)
 	if (path == NULL || path[0] == '\0') {
 		return "path: must name a file or a directory";
 	}
-	/* A program that gets a text from others must not hand its own files to the cluster. */
+	/* A program that gets a file from others must not hand its own files to the cluster. */
 	return base == NULL ? "path: only blx_apply_add_path() reads other files" : NULL;
 }
 
