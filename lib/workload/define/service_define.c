@@ -13,6 +13,7 @@
 #include "store/record/service/driver_name.h"
 #include "store/record/service/health_check.h"
 #include "store/record/service/port_variables.h"
+#include "store/record/service/ports.h"
 #include "store/record/service/run_user.h"
 #include "store/record/service/program.h"
 #include "store/record/service/unit_strings.h"
@@ -195,6 +196,21 @@ static int say_in_use(
 		"changed", error);
 }
 
+/* A port gets its number before a start. A process that runs would have none, so no check and no
+ * client could reach it. */
+static bool gains_auto_port(const struct blx__service *before, const struct blx__service *after)
+{
+	for (size_t i = 0; i < after->ports_count; i++) {
+		const struct blx__port *was =
+			blx__ports_find(before->ports, before->ports_count, after->ports[i].name);
+
+		if (after->ports[i].number == 0 && (was == NULL || was->number != 0)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* A definition from before the declaration must not set the service free of its data. */
 static int take_data(const struct blx__edit *edit, const struct blx__service *before,
 	struct blx__service *after, blx_error *error)
@@ -239,6 +255,10 @@ static int merge_into(struct blx__edit *edit, union blx__definition *records, bl
 	}
 	if (!blx__service_definition_take(edit->name, &edit->from->service, exists, after)) {
 		return say_in_use(edit, before, error);
+	}
+	if (exists && !blx__service_is_at_rest(before) && !blx__service_is_job(before) &&
+		gains_auto_port(before, after)) {
+		return blx__edit_needs_stop(edit, "a port", "made \"auto\"", error);
 	}
 	if (take_data(edit, before, after, error) != 0) {
 		return BLX_ECONFLICT;

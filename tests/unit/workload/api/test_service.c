@@ -150,6 +150,9 @@ Test(service, a_transaction_names_the_field_that_needs_a_stop, .init = begin, .f
 	(void)blx_txn_define(
 		txn, BLX_RECORD_SERVICE, "web", "{\"shared\":true}", &opts, NULL, &one.error);
 	says(BLX_ECONFLICT, "service web: unit, manager and shared can only be changed");
+	(void)blx_txn_define(txn, BLX_RECORD_SERVICE, "web", "{\"ports\":{\"http\":\"auto\"}}",
+		&opts, NULL, &one.error);
+	says(BLX_ECONFLICT, "service web: a port can only be made \"auto\" while it is stopped");
 	blx_txn_free(txn);
 }
 
