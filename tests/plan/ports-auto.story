@@ -56,3 +56,13 @@ given late is to run ports {"http":"auto"} command ["/late"] constraints [{"kind
 then late says no free number for the port http within 5 s
 when other programs have the ports none
 then late listens at 20000 on a within 10 s
+
+# As with a fixed port, the restart after a failed check does not wait for "after".
+when an operator stops db
+then db runs nowhere within 5 s
+given api runs on a ports {"http":"auto"} command ["/api"] after ["late"] check {"command":["/probe"],"every":500,"restart_after":500}
+then api is ready within 10 s
+when an operator stops late
+then late runs nowhere within 5 s
+when api hangs on a
+then api was started 2 times within 10 s
