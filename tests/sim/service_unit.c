@@ -255,6 +255,16 @@ static int start_prepare(struct sim_unit *unit, const struct sim_message *messag
 	return code != 0 ? code : sim_address_add(unit, message);
 }
 
+/* The driver restarts a unit that others have started, because it lacks its variables
+ * (units/unit_deliver.c). Here that takes no time. */
+static void take_late_port(struct sim_unit *unit, const struct sim_message *message)
+{
+	if (unit->epoch == 0 && unit->has_process && message->port != 0) {
+		unit->port = message->port;
+		sim_unit_judge_port(unit);
+	}
+}
+
 static void perform_start(struct sim_unit *unit, struct sim_message *message)
 {
 	int code = start_prepare(unit, message);
@@ -272,6 +282,7 @@ static void perform_start(struct sim_unit *unit, struct sim_message *message)
 	if (message->verb == BLX_UNIT_START &&
 		(unit->active == BLX_UNIT_ACTIVE || message->only_binds ||
 			(sim_unit_is_transient(unit->number) && sim_unit_is_active(unit)))) {
+		take_late_port(unit, message);
 		sim_unit_tell_soon(unit);
 		sim_message_reply(message, 0);
 		return;
