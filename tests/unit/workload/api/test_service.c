@@ -584,6 +584,16 @@ Test(service, what_operators_say_of_nodes_is_written, .init = begin, .fini = end
 	blx__record_clear(BLX_RECORD_HOST, &info);
 }
 
+Test(service, an_undrain_keeps_the_confirmation_for_a_former_host, .init = begin, .fini = end)
+{
+	one_own_put(&one, "/:nodes/a",
+		"{\"health\":\"Failed\",\"evicted\":true,\"member\":9007199254740991}");
+	cr_assert_eq(blx_host_undrain(one.client, "a", ONE_LONG_MS, &one.error), 0);
+	load(BLX_RECORD_HOST, "a", &info);
+	cr_assert_eq(info.evicted, 1);
+	blx__record_clear(BLX_RECORD_HOST, &info);
+}
+
 Test(service, each_reason_against_a_node_is_told, .init = begin, .fini = end)
 {
 	char *text = NULL;
