@@ -42,14 +42,17 @@ when an operator migrates web to a
 then web listens at 20001 on a within 10 s
 then db listens at 20000 on a
 
-# A service that fails its check gets away from a program that has its port.
+# A restart after a failed check keeps the port. A service that ends gets away from its taker.
 when an operator stops web
 then web runs nowhere within 2 s
 when other programs have the ports 20000
 when db hangs on a
-then db listens at 20001 on a within 10 s
+then db was started 2 times within 10 s
 then db is ready within 5 s
 then db has failed 1 times
+then db listens at 20000 on a
+when db crashes
+then db listens at 20001 on a within 10 s
 
 # Without a free number the start fails, and says why.
 given late is to run ports {"http":"auto"} command ["/late"] constraints [{"kind":"node","values":["a"]}]

@@ -266,15 +266,6 @@ static bool makes_process(
 	       (service->assigned_ports_count == 0 && !blx__service_is_restart_pending(service));
 }
 
-/* A failed check may mean that another program has the port, which only shows while the unit is
- * down. The start follows by itself, but unlike a restart it would wait for "after". */
-static bool stops_first(
-	const struct blx__agent_entry *entry, const struct blx__service *service, int verb)
-{
-	return entry->assigned.has_auto && verb == BLX_UNIT_RESTART && service->after_count == 0 &&
-	       blx__unit_is_up(&entry->status) && entry->wish.restart <= entry->wish.restarted;
-}
-
 void blx__agent_assign_step(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_step *step)
 {
@@ -287,11 +278,8 @@ void blx__agent_assign_step(
 		return;
 	}
 	service = read_service(entry, tree);
-	if (service != NULL && stops_first(entry, service, step->verb)) {
-		step->verb = BLX_UNIT_STOP;
-	} else if (service == NULL ||
-		   (makes_process(entry, service, step->verb) &&
-			   !(choose(entry, service) && entry->assigned.is_recorded))) {
+	if (service == NULL || (makes_process(entry, service, step->verb) &&
+				       !(choose(entry, service) && entry->assigned.is_recorded))) {
 		step->verb = 0;
 	}
 	blx__free(service);
