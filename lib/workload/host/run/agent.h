@@ -38,6 +38,7 @@ struct blx__endpoint_cache;
 struct blx__probe;
 struct blx__prober;
 struct blx__program_store;
+struct blx__saved_sources;
 struct blx__vmm;
 
 /* Maximum number of units that the agent manages. */
@@ -144,6 +145,7 @@ struct blx__agent {
 	struct blx__vmm *vmm;
 	struct blx__data_dirs *data_dirs;    /* likewise; NULL: it runs no service that has data */
 	struct blx__program_store *programs; /* likewise; NULL: it takes no delivered programs */
+	struct blx__saved_sources *saved;    /* likewise; NULL: only this process knows them */
 	struct blx__agent_programs *wanted;  /* owned; of agent_programs.c; NULL: not needed yet */
 	char cluster[BLX__CLUSTER_ID_TEXT];  /* its id, for stamps; empty: unknown */
 	const char *own_address;         /* borrowed; the member's. NULL: no TCP and HTTP checks */

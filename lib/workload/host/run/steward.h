@@ -32,6 +32,7 @@
 #include <stdint.h>
 
 struct blx__group;
+struct blx__sources_file;
 
 /* What a request to the leader says of this host. It is compared as memory. */
 struct blx__host_status {
@@ -78,6 +79,7 @@ struct blx__steward {
 	struct blx__agent agent;
 	struct blx__shutdown shutdown;
 	struct blx__rest rest;
+	struct blx__sources_file *sources; /* owned; NULL: no host, or out of memory */
 	struct blx__post wake;
 	struct blx__timer pause; /* runs while a pass of the agent is due, but must wait */
 	uint64_t passed_ns;      /* when its last pass ended */
