@@ -128,6 +128,15 @@ BLX_API void blx_exec_opts_init(blx_exec_opts *opts);
 BLX_API int blx_service_exec(blx_client *client, const char *name, const char *const *argv,
 	const blx_exec_opts *opts, int *ret_status, blx_error *error);
 
+/* ---- data ---- */
+
+/* Returns what a node has in the directory of a service's data, as a JSON object: the stamp, the
+ * size and the last change. blixard-helper(8) lists its fields. Needs the right "svc" at
+ * /:services/NAME. Free *ret_json with blx_free(). BLX_ENOENT: there is no such service.
+ * BLX_ECONFLICT: it declares no directory. BLX_EPERM also: the host's list does not allow it. */
+BLX_API int blx_service_inspect_data(blx_client *client, const char *name, const char *node,
+	uint32_t timeout_ms, char **ret_json, blx_error *error);
+
 /* ---- VMs ---- */
 
 /* Opens the serial console of a VM on the node where it runs. Needs the rights "read" and "vm" at

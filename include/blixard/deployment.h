@@ -111,11 +111,17 @@ BLX_API int blx_rollout_restart(
 	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error);
 
 /*
- * Makes a new version with the definition of an earlier one, and ends a pause. It needs no
- * promotion. copies and update stay as they are. version 0: the last complete version that differs
- * from the current one. BLX_ENOENT also if there is no such version; the last 10 are kept.
+ * Makes a new version with the definition, the secrets and the files of an earlier one, and ends a
+ * pause. It needs no promotion. copies and update stay as they are. version 0: the last complete
+ * version that differs from the current one. BLX_ENOENT also if there is no such version; the last
+ * 10 are kept.
  */
 BLX_API int blx_rollout_rollback(blx_client *client, const char *name, uint64_t version,
+	uint32_t timeout_ms, blx_error *error);
+
+/* Like blx_rollout_rollback(), but the copies get the secrets and files that the store has now.
+ * version 0: the last complete version whose definition differs from the current one. */
+BLX_API int blx_rollout_rollback_definition(blx_client *client, const char *name, uint64_t version,
 	uint32_t timeout_ms, blx_error *error);
 
 #ifdef __cplusplus

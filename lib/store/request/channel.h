@@ -46,7 +46,8 @@ enum blx__channel_kind {
 	BLX__CHANNEL_DISK_WRITE = 7,   /* number: likewise; amount: size of the image */
 	BLX__CHANNEL_EXEC = 8,         /* request/exec.h */
 	BLX__CHANNEL_PROGRAM_READ = 9, /* amount: offset in the package */
-	BLX__CHANNEL_PROGRAM_WRITE = 10
+	BLX__CHANNEL_PROGRAM_WRITE = 10,
+	BLX__CHANNEL_DATA = 11 /* describes the directory of a service's data */
 };
 
 enum blx__channel_flags {

@@ -51,7 +51,11 @@ const struct blx__allow_rule *blx__allow_list_find(const struct blx__allow_list 
 int blx__allow_list_check_data(const struct blx__allow_list *list, const char *path,
 	const char *drbd, const char *unit, blx_error *error);
 
-/* The same by blx__allow_rules_find_copy(). */
+/* Returns the line that allows a copy, by blx__allow_rules_find_copy(). NULL: none does. */
+const struct blx__allow_rule *blx__allow_list_find_copy(
+	const struct blx__allow_list *list, const char *path, const char *unit);
+
+/* Checks that there is such a line. BLX_EPERM names it. */
 int blx__allow_list_check_copy(
 	const struct blx__allow_list *list, const char *path, const char *unit, blx_error *error);
 

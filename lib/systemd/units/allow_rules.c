@@ -249,8 +249,12 @@ static int rules_add(struct blx__allow_rules *rules, const struct line *line, si
 	memcpy(copy, line->pattern, pattern);
 	memcpy(copy + pattern, line->user, user);
 	memcpy(copy + pattern + user, line->scope, scope);
-	rules->list[rules->count++] = (struct blx__allow_rule){
-		line->kind, copy, copy + pattern, copy + pattern + user, line->may_copy, number};
+	rules->list[rules->count++] = (struct blx__allow_rule){.kind = line->kind,
+		.pattern = copy,
+		.user = copy + pattern,
+		.scope = copy + pattern + user,
+		.may_copy = line->may_copy,
+		.line = number};
 	return 0;
 }
 

@@ -8,7 +8,7 @@
  *	address IP[/PREFIX] [unit=PATTERN]
  *	env PATTERN [unit=PATTERN]
  *	credential PATTERN [owner=USER[:GROUP]] [mode=OCTAL] [unit=PATTERN]
- *	data PATTERN [drbd=NAME | copy=yes] [unit=PATTERN]
+ *	data PATTERN [drbd=NAME | copy=yes] [owners=names|numbers] [unit=PATTERN]
  *	program UNIT-PATTERN [user=PATTERN,...]
  *	exec UNIT-PATTERN [user=PATTERN,...]
  *	trust cluster
@@ -43,6 +43,9 @@ enum blx__allow_kind {
 	BLX__ALLOW_EXEC
 };
 
+/* What a copy of data keeps of the owners of its files. */
+enum blx__allow_owners { BLX__OWNERS_UNSAID = 0, BLX__OWNERS_NAMES, BLX__OWNERS_NUMBERS };
+
 struct blx__allow_rule {
 	enum blx__allow_kind kind;
 	char *pattern; /* owned; the next two are in the same allocation */
@@ -51,6 +54,7 @@ struct blx__allow_rule {
 	const char *user;
 	const char *scope; /* empty: all */
 	bool may_copy;     /* of data: a migration may read and replace the directory */
+	int owners;        /* of data: enum blx__allow_owners */
 	size_t line;       /* its number in the text */
 };
 

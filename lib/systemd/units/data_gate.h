@@ -8,8 +8,7 @@
 #define BLX_SYS_DATA_GATE_H
 
 #include "core/base/error.h"
-
-#define BLX__DATA_SOCKET "/run/blixard-data.socket"
+#include "store/record/service/data_dir.h"
 
 /* Has the helper's locks, and the request of each unit under the unit's name. */
 #define BLX__DATA_RUN_DIR "/run/blixard-data"

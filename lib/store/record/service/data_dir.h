@@ -13,6 +13,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* Of "blixard-helper data". */
+#define BLX__DATA_SOCKET     "/run/blixard-data.socket"
+
 #define BLX__STAMP_FILE      ".blixard-data"
 #define BLX__STAMP_FILE_SIZE 1024
 
