@@ -24,7 +24,10 @@ typedef struct blx_report blx_report;
 enum blx_doctor_flags {
 	/* Also has each host check the unit files of the services. That is too much work to repeat
 	 * every second. */
-	BLX_DOCTOR_UNIT_FILES = 1
+	BLX_DOCTOR_UNIT_FILES = 1,
+	/* Also finds what would keep a service from its next start or failover, as
+	 * blx_service_obstacles() does. That reads all services again. */
+	BLX_DOCTOR_OBSTACLES = 2
 };
 
 typedef struct blx_doctor_opts {

@@ -155,6 +155,12 @@ struct blx__place_use {
 int blx__model_add_node(blx_place_model *model, const char *name, const struct blx__host *host);
 int blx__model_add_use(blx_place_model *model, const char *node, const struct blx__place_use *use);
 
+/* Notes that the use of that name is a copy of the deployment. BLX_ENOMEM. */
+int blx__model_note_copy(blx_place_model *model, const char *name, const char *deployment);
+/* Returns whether the node has a copy of the deployment, other than the use named but. */
+bool blx__model_has_copy(const blx_place_model *model, const struct blx__plan_node *node,
+	blx__word deployment, blx__word but);
+
 /* As blx_place_model_set_node(). */
 int blx__model_change_node(blx_place_model *model, const char *name, const struct blx__host *host);
 /* As blx_place_model_remove_use(). False: the node has no such use. */

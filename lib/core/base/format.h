@@ -138,6 +138,9 @@
 /* The first version whose hosts report what a former cluster has left: service/leftovers.h. */
 #define BLX__FORMAT_LEFTOVERS 6
 
+/* The first version whose hosts check a definition before it runs: service/preflight.h. */
+#define BLX__FORMAT_PREFLIGHT 6
+
 /* The first version whose members report their links. */
 #define BLX__FORMAT_LINKS 6
 

@@ -61,7 +61,10 @@ enum blx__op {
 	BLX__OP_INTENT = 40, /* from version 5: shard/intent.h, between members */
 	/* From version 5: node; performed by that node; answer: the fault of its list of allowed
 	 * units, and the lines that are in force */
-	BLX__OP_ALLOW_LIST = 41
+	BLX__OP_ALLOW_LIST = 41,
+	/* From version 6: node, JSON text (service/preflight.h); performed by that node; answer:
+	 * JSON text */
+	BLX__OP_PREFLIGHT = 42
 };
 
 /* The body of BLX__OP_SNAP_MAKE for a backup that no majority need confirm. */

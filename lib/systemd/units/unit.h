@@ -148,6 +148,9 @@ struct blx__unit_watch {
 			 * here only if the gate allows it, no matter who starts it */
 	bool exclusive; /* the service is, so its start needs the guard and the gate */
 	bool is_probe;  /* only asks whether the manager answers; no allow list forbids that */
+	/* It only finds what the host lacks for a definition, so its unit may have other watches.
+	 */
+	bool is_preflight;
 	uint32_t stop_timeout_ms; /* if gated: a stop takes at most twice this time */
 	/* Set by the table before each changed(), which is also called when only this changes.
 	 * True: the watch is gated, but the manager had not loaded the gate when the status was
@@ -234,6 +237,10 @@ typedef void (*blx__units_found)(void *data, const char *manager, const char *un
 /* If a line of the host's list hides another one, the text of the rules begins with a comment that
  * says so. The comment begins like this. */
 #define BLX__LIST_HIDDEN "# hidden: "
+
+/* The last line of that text may be a comment that begins like this. It has the public key for each
+ * private key of secrets that the host can read, each behind a blank. */
+#define BLX__LIST_KEYS "# keys:"
 
 /* The rules of the host's list that are in force. */
 struct blx__list_rules {

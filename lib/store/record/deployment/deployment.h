@@ -81,7 +81,8 @@ enum blx__deployment_wait {
 	BLX__WAITS_FOR_NOTHING = 0,
 	BLX__WAITS_FOR_CAPACITY = 1,
 	BLX__WAITS_FOR_MINIMUM = 2,
-	BLX__WAITS_FOR_PROMOTION = 3
+	BLX__WAITS_FOR_PROMOTION = 3,
+	BLX__WAITS_FOR_PROGRAM = 4 /* from BLX__FORMAT_PROGRAMS on: a host cannot get it */
 };
 
 /* The names of these three enums in JSON. */

@@ -52,7 +52,9 @@ enum blx__unit_fault {
 	/* From BLX__FORMAT_DATA on: it has refused a start. It checks its directory again. */
 	BLX__UNIT_FAULT_NO_DATA = 13,
 	BLX__UNIT_FAULT_NO_PART = 14,
-	BLX__UNIT_FAULT_NO_RESET = 15
+	BLX__UNIT_FAULT_NO_RESET = 15,
+	/* From BLX__FORMAT_PREFLIGHT on, only in the row of a deployment (service/preflight.h). */
+	BLX__UNIT_FAULT_NO_KEY = 16
 };
 
 struct blx__unit_row {

@@ -30,6 +30,7 @@
 struct blx__agent_answer;
 struct blx__agent_copy;
 struct blx__agent_entry;
+struct blx__agent_preflights;
 struct blx__agent_programs;
 struct blx__data_dirs;
 struct blx__driver;
@@ -147,7 +148,8 @@ struct blx__agent {
 	struct blx__program_store *programs; /* likewise; NULL: it takes no delivered programs */
 	struct blx__saved_sources *saved;    /* likewise; NULL: only this process knows them */
 	struct blx__agent_programs *wanted;  /* owned; of agent_programs.c; NULL: not needed yet */
-	char cluster[BLX__CLUSTER_ID_TEXT];  /* its id, for stamps; empty: unknown */
+	struct blx__agent_preflights *preflights; /* owned; NULL: not needed yet */
+	char cluster[BLX__CLUSTER_ID_TEXT];       /* its id, for stamps; empty: unknown */
 	const char *own_address;         /* borrowed; the member's. NULL: no TCP and HTTP checks */
 	struct blx__prober *prober;      /* owned; NULL: not needed yet */
 	char published[BLX__DETAIL_MAX]; /* of agent_published.c, by that revision of the node */

@@ -203,6 +203,8 @@ bool blx__steward_shuts_down(const struct blx__steward *steward);
 void blx__steward_can_run(struct blx__steward *steward, struct blx__request *request);
 /* Likewise for BLX__OP_ALLOW_LIST. */
 void blx__steward_tell_list(struct blx__steward *steward, struct blx__request *request);
+/* Likewise for BLX__OP_PREFLIGHT. */
+void blx__steward_preflight(struct blx__steward *steward, struct blx__request *request);
 
 /* Starts no further work and closes the table of units, then calls cb. Running services
  * continue. */
