@@ -124,6 +124,9 @@
 /* The first version in which a member leaves every group before it leaves the cluster. */
 #define BLX__FORMAT_RETIRING 6
 
+/* The first version that asks for "svc" for indirect effects too: access/access_effects.h. */
+#define BLX__FORMAT_EFFECT_RIGHTS 6
+
 /* The first version whose hosts assign ports: record/service/ports.h. */
 #define BLX__FORMAT_AUTO_PORTS 6
 

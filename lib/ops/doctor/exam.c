@@ -125,6 +125,9 @@ static const struct {
 		"Replace the list in its crl.pem. The member reads it without a restart."},
 	[INSECURE] = {"insecure",
 		"Give all members keys, and restart them without insecure-transport."},
+	[ACCESS_RULE] = {"access-rule",
+		"If that subject may choose what the host runs, grant it the right with \"blixard "
+		"acl set\". Otherwise narrow the rule NAME, or add a rule with --deny."},
 	[BACKUP] = {"backup", "Its log has the cause. A backup needs a quorum and room in "
 			      "backup-dir, and is shipped when backup-command exits with 0."},
 	[SCHEDULER] = {"scheduler",
