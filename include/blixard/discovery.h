@@ -113,8 +113,9 @@ typedef struct blx_render_opts {
 	 * file is appended to its arguments. If it fails, the old file stays. NULL: none. */
 	const char *const *test_argv;
 	blx_render_notice_cb on_notice; /* may be NULL */
-	/* After this long, a command or a test is killed with its children, and has failed. 0: 30
-	 * s. */
+	/* After this long, a command or a test is killed with its children, and has failed. 0: a
+	 * test has 30 s, and a command 10 minutes. With BLX_RENDER_WATCH a command first has 30 s,
+	 * and twice as long after each kill, up to 10 minutes. */
 	uint32_t command_timeout_ms;
 	/* A watch replaces the file when the result has not changed for this long, and at the
 	 * latest after four times as long. 0: 100 ms. */

@@ -234,13 +234,14 @@ BLX_API int blx_unit_usage_get(
  * Needs no service manager. Returns 0 also for a list that is not valid, and this JSON:
  *
  *   {"valid","problems":[{"severity","line","message"}],"forbidden":[{"service","line"}],
- *    "rules"}
+ *    "rules","notes":[{"line","message"}]}
  *
- * A problem is an "error" or a "warning"; line 0 is the whole file. "forbidden" has each line that
- * one of the services needs, and that the list lacks; it is empty after an error in a line. Such a
- * line allows one name for one service's units. If no line can, the item has "impossible": true.
- * If a line of the list names other users, and so would hide it, "hidden_by" has that line. "rules"
- * is an array of the list's lines in one spelling, without comments.
+ * A problem is an "error" or a "warning"; line 0 is the whole file. A note is advice, such as on a
+ * line whose user has no effect. "forbidden" has each line that one of the services needs, and that
+ * the list lacks; it is empty after an error in a line. Such a line allows one name for one
+ * service's units. If no line can, the item has "impossible": true. If a line of the list names
+ * other users, and so would hide it, "hidden_by" has that line. "rules" is an array of the list's
+ * lines in one spelling, without comments.
  * Free *ret_json with blx_free(). BLX_ENOENT, BLX_EIO: the file cannot be read. BLX_EINVAL.
  */
 BLX_API int blx_allow_list_check(
