@@ -588,6 +588,7 @@ void host_finish(struct host *host)
 		host->list[i].twins_count = 0;
 	}
 	fleet_host_finish(&host->base);
+	blx__saved_sources_finish(&host->saved);
 	blx__image_unref(host->old);
 	host->old = NULL;
 }
@@ -598,6 +599,7 @@ static void host_begin(struct host *host)
 	ports_init_host(host);
 	host->base.agent.vm_driver = &blx__driver_vm;
 	host->base.agent.vmm = &host->vmm;
+	host->base.agent.saved = &host->saved;
 	host->data_dirs.ops = &data_dirs_ops;
 	host->base.agent.data_dirs = &host->data_dirs;
 	host->base.agent.programs = programs_open(&host->programs);
@@ -609,8 +611,20 @@ static void host_begin(struct host *host)
 
 void cluster_restart(const char *name)
 {
-	host_finish(known_host(name));
-	host_begin(known_host(name));
+	struct host *host = known_host(name);
+	struct blx__buf file = {.data = NULL};
+
+	blx__saved_sources_encode(&host->saved, 1, &file);
+	host_finish(host);
+	blx__saved_sources_decode(&host->saved, 1, file.data, file.len);
+	blx__buf_finish(&file);
+	host_begin(host);
+}
+
+void cluster_restart_unsaved(const char *name)
+{
+	blx__saved_sources_finish(&known_host(name)->saved);
+	cluster_restart(name);
 }
 
 void cluster_shut_down(const char *name)

@@ -97,6 +97,8 @@ bool cluster_is_halted(void);
 void cluster_set_fault(const char *service, const char *host, enum cluster_fault fault);
 /* The agent begins again. Its units run on. */
 void cluster_restart(const char *host);
+/* Likewise, but it has lost the saved sources of its units. */
+void cluster_restart_unsaved(const char *host);
 /* The unit runs there as its package left it, without a gate. */
 void cluster_start_by_hand(const char *service, const char *host);
 /* As if release 0.2 had started the unit, which notes no digest. */

@@ -9,6 +9,7 @@
 #include "support/fake_data.h"
 #include "vm/host/vmm.h"
 #include "unit/workload/host/fleet.h"
+#include "workload/host/run/saved_sources.h"
 
 #define STEP_NS   (CLUSTER_S / 10)
 #define HOSTS_MAX 8
@@ -70,6 +71,7 @@ struct host {
 	struct blx__vmm vmm;
 	struct blx__data_dirs data_dirs;
 	struct programs programs;
+	struct blx__saved_sources saved;
 	struct data_order data_orders[UNITS_MAX];
 	struct blx__image *old; /* owned; what its other replicas have; NULL: they are current */
 	bool is_system_old;     /* it has that of the system group instead */

@@ -23,8 +23,19 @@ then web has on b the files one app.1
 when the replica of b is current
 then the reload of web says it refuses the files for 2 s
 
-# A restarted member lacks the good template, and says so beside the refusal.
+# A restarted member still has the good template, for the endpoints and for the next crash.
 when the member of b restarts
+when an operator deploys app with copies 2
+then web has on b the files one app.1 app.2 within 3 s
+when the member of b restarts
+when web crashes on b
+when an operator deploys app with copies 1
+then web has on b the files one app.1 within 20 s
+then web runs on b within 20 s
+then the reload of web says it refuses the files within 3 s
+
+# If the saved template is lost, it says so beside the refusal.
+when the member of b restarts without its saved sources
 then the reload of web says not kept current within 3 s
 then the reload of web says it refuses the files
 then web has on b the files one app.1

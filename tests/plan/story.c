@@ -279,6 +279,11 @@ static void restart_member(char **args)
 	cluster_restart(args[0]);
 }
 
+static void restart_unsaved(char **args)
+{
+	cluster_restart_unsaved(args[0]);
+}
+
 static void empty_note(char **args)
 {
 	cluster_empty_note(args[0], args[1]);
@@ -743,6 +748,7 @@ static const struct script_command phrases[] = {
 	{"given * is defined ...", define_stopped},
 	{"when an operator forces the start of *", force},
 	{"when the member of * restarts", restart_member},
+	{"when the member of * restarts without its saved sources", restart_unsaved},
 	{"when a recovery clears the owner of *", recover_service},
 	{"when the record of * says ...", write_record},
 	{"when the node record of * says ...", write_node},

@@ -21,8 +21,15 @@ then web runs on b within 5 s
 then web has on b the files app.1 app.2
 then web needs a restart within 1 s
 
-# A restarted member does not know the template any more, and says so.
+# A restarted member still has that template.
 when the member of b restarts
+when an operator deploys app with copies 3
+then web has on b the files app.1 app.2 app.3 within 3 s
+then the reload of web is sound
+then web needs a restart within 1 s
+
+# If the saved template is lost, it says so.
+when the member of b restarts without its saved sources
 then the reload of web says restart it within 3 s
 when a client puts the template /:files/list as {{range app}}{{instance}} {{end}}
 then the reload of web is sound within 1 s

@@ -4,6 +4,7 @@
 #include "client/kit/leave.h"
 #include "cluster/group/group.h"
 #include "core/base/mem.h"
+#include "workload/host/run/sources_file.h"
 #include "workload/member/measures.h"
 #include "workload/member/host.h"
 #include "store/request/op.h"
@@ -154,7 +155,10 @@ static bool migration_stop(struct blx__module *module, void (*cb)(void *data), v
 
 static bool migration_is_idle(struct blx__module *module)
 {
-	return migration_of(module)->steward.boot.state != BLX__BOOT_ENDING;
+	const struct blx__steward *steward = &migration_of(module)->steward;
+
+	return steward->boot.state != BLX__BOOT_ENDING &&
+	       blx__sources_file_is_idle(steward->sources);
 }
 
 static void migration_release_program(struct blx__module *module)

@@ -86,6 +86,7 @@ void blx__agent_finish(struct blx__agent *agent)
 {
 	PRE(agent->under_way == 0);
 
+	agent->saved = NULL; /* the units run on */
 	while (!blx__list_empty(&agent->entries)) {
 		struct blx__agent_entry *entry = entry_of(agent->entries.next);
 

@@ -13,6 +13,7 @@
 #include "workload/host/decide/reload.h"
 #include "workload/host/run/agent_inputs.h"
 #include "workload/host/run/agent_ranges.h"
+#include "workload/host/run/saved_sources.h"
 
 #include <stdio.h>
 
@@ -27,6 +28,7 @@
 struct sources {
 	struct blx__buf delivery; /* empty: none */
 	int64_t digest;
+	int64_t definition; /* as started_with of the record */
 	uint64_t ports; /* a digest of those in its variables */
 	uint64_t stamp; /* of the store's sources when its secrets were resealed; 0: never */
 };
@@ -91,6 +93,65 @@ static void service_free(struct blx__service *service)
 	blx__free(service);
 }
 
+/* ---- the next process of the member --------------------------------------------- */
+
+/* Call after each change of the running sources. */
+static void save(const struct blx__agent_entry *entry)
+{
+	const struct sources *running = &entry->inputs.files->running;
+	struct blx__buf bytes = {.data = NULL};
+
+	if (entry->agent->saved == NULL) {
+		return;
+	}
+	if (running->delivery.len > 0) {
+		blx__put_u64(&bytes, (uint64_t)entry->wish.epoch);
+		blx__put_u64(&bytes, (uint64_t)running->digest);
+		blx__put_u64(&bytes, (uint64_t)running->definition);
+		blx__put_u64(&bytes, running->ports);
+		blx__put_bytes(&bytes, running->delivery.data, running->delivery.len);
+	}
+	blx__saved_sources_put(entry->agent->saved, entry->service, bytes.data,
+		blx__buf_ok(&bytes) ? bytes.len : 0);
+	blx__buf_finish(&bytes);
+}
+
+static struct blx__reader saved_of(const struct blx__agent_entry *entry)
+{
+	return entry->agent->saved != NULL
+		       ? blx__saved_sources_get(entry->agent->saved, entry->service)
+		       : blx__reader_of("", 0);
+}
+
+/* Takes what an earlier process has saved, if the record says that the unit has started with it. */
+static void restore(struct blx__agent_entry *entry)
+{
+	struct blx__agent_files *files = entry->inputs.files;
+	struct sources saved = {.digest = 0};
+	struct blx__reader reader = saved_of(entry);
+	int64_t epoch = (int64_t)blx__get_u64(&reader);
+	const uint8_t *delivery;
+	size_t len;
+
+	if (files->running.delivery.len > 0 || files->is_judged) {
+		return;
+	}
+	saved.digest = (int64_t)blx__get_u64(&reader);
+	saved.definition = (int64_t)blx__get_u64(&reader);
+	saved.ports = blx__get_u64(&reader);
+	delivery = blx__get_bytes(&reader, reader.len, &len);
+	if (!blx__reader_done(&reader) || epoch != entry->wish.epoch ||
+		saved.digest != entry->inputs.recorded ||
+		saved.definition != entry->wish.started_with) {
+		return;
+	}
+	blx__buf_append(&saved.delivery, delivery, len);
+	sources_move(&files->running, &saved);
+	if (files->recorded.digest != files->running.digest) {
+		files->change = files->recorded;
+	}
+}
+
 /* ---- the record ----------------------------------------------------------------- */
 
 /* The unit has no process, or a new one. */
@@ -114,6 +175,7 @@ void blx__agent_files_drop(struct blx__agent_entry *entry)
 
 	if (files != NULL) {
 		reset(files);
+		save(entry);
 		blx__buf_finish(&files->starting.delivery);
 		blx__agent_ranges_finish(&files->ranges, entry->agent);
 		blx__free(files);
@@ -144,7 +206,7 @@ void blx__agent_files_take(struct blx__agent_entry *entry, const struct blx__ser
 	if (!entry->wish.owned) {
 		blx__agent_files_drop(entry);
 	} else if (entry->inputs.files == NULL &&
-		   (is_kept_current(service) || service->reload_error[0] != '\0')) {
+		   (is_kept_current(service) || service->reload_error[0] != '\0' || saved_of(entry).len > 0)) {
 		entry->inputs.files = blx__calloc(1, sizeof *files);
 	}
 	files = entry->inputs.files;
@@ -158,6 +220,7 @@ void blx__agent_files_take(struct blx__agent_entry *entry, const struct blx__ser
 		files->ports = ports_digest(service);
 		files->recorded.digest = service->reload_failed;
 		memcpy(files->recorded.cause, service->reload_error, sizeof files->recorded.cause);
+		restore(entry);
 	}
 }
 
@@ -240,6 +303,7 @@ static void start_with(
 	blx__buf_reset(&starting->delivery);
 	blx__buf_append(&starting->delivery, delivery, len);
 	starting->digest = call->sources_digest = digest;
+	starting->definition = blx__service_command_digest(call->service);
 	starting->ports = call->entry->inputs.files->ports;
 }
 
@@ -320,6 +384,7 @@ void blx__agent_files_started(struct blx__agent_entry *entry)
 	if (is_kept_current(entry->start.service)) {
 		sources_move(&files->running, &files->starting);
 	}
+	save(entry);
 }
 
 /* ---- an update ------------------------------------------------------------------ */
@@ -341,6 +406,7 @@ static void conclude(struct blx__agent_entry *entry, const blx_error *error)
 		files->has_lost_sources = false;
 		files->change = (struct failure){.digest = 0};
 		sources_move(&files->running, &files->changed);
+		save(entry);
 	}
 	blx__buf_finish(&files->changed.delivery);
 	files->is_judged |= outcome != BLX__RELOAD_POSTPONED;
@@ -429,6 +495,7 @@ static bool sources_read(struct sources *sources, const struct blx__agent_entry 
 	blx__buf_reset(&sources->delivery);
 	blx__delivery_encode(&sources->delivery, service, tree);
 	sources->digest = blx__agent_inputs_digest(entry, tree);
+	sources->definition = blx__service_command_digest(service);
 	sources->ports = entry->inputs.files->ports;
 	if (!blx__buf_ok(&sources->delivery)) {
 		blx__buf_finish(&sources->delivery);
@@ -525,7 +592,8 @@ static uint64_t change_of(const struct blx__agent_entry *entry, const struct blx
 	       1;
 }
 
-/* An earlier process has started the unit. The store may still have the same sources. */
+/* An earlier process has started the unit, and saved nothing. The store may still have the same
+ * sources. */
 static void recall(struct blx__agent_entry *entry, const struct blx__tree *tree, bool has_change)
 {
 	struct blx__agent_files *files = entry->inputs.files;
@@ -541,6 +609,7 @@ static void recall(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	service = blx__agent_read(entry, tree);
 	if (service != NULL) {
 		(void)sources_read(&files->running, entry, tree, service);
+		save(entry);
 		service_free(service);
 	}
 }
@@ -559,6 +628,7 @@ static void reseal(struct blx__agent_entry *entry, const struct blx__tree *tree)
 	if (service != NULL) {
 		if (blx__delivery_reseal(&running->delivery, service, tree)) {
 			running->stamp = blx__agent_inputs_stamp(entry);
+			save(entry);
 		}
 		service_free(service);
 	}
@@ -577,6 +647,7 @@ void blx__agent_files_poll(struct blx__agent_entry *entry, const struct blx__tre
 	}
 	if (!blx__agent_wish_is_to_run(wish)) {
 		reset(files);
+		save(entry);
 		blx__agent_ranges_finish(&files->ranges, entry->agent);
 		return;
 	}

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Keeps the files of a running unit current (decide/reload.h). The agent remembers the sources that
- * the unit has, so its templates follow the endpoints whatever the store has got since. It writes
- * to the record only if that fails, and when the failure is over.
+ * the unit has, also for its next process (run/saved_sources.h), so the templates follow the
+ * endpoints whatever the store has got since. It writes to the record only if that fails, and when
+ * the failure is over.
  */
 #ifndef BLX_HOST_AGENT_FILES_H
 #define BLX_HOST_AGENT_FILES_H

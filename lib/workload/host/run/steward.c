@@ -13,6 +13,7 @@
 #include "store/record/cluster/failover_times.h"
 #include "workload/host/run/steward_endpoints.h"
 #include "workload/host/run/agent_impl.h"
+#include "workload/host/run/sources_file.h"
 #include "workload/host/run/workloads.h"
 #include "store/machine/shard/catalog.h"
 #include "store/machine/region/region.h"
@@ -521,6 +522,7 @@ void blx__steward_poll(struct blx__steward *steward)
 		steward->agent_due = false;
 		blx__shutdown_watch(&steward->shutdown);
 		blx__agent_look(&steward->agent);
+		blx__sources_file_update(steward->sources);
 		steward->passed_ns = blx__group_now_ns(group);
 		(void)blx__env_does(blx__group_env(group), before);
 		attest_early(steward);
@@ -653,6 +655,9 @@ void blx__steward_units(struct blx__steward *steward, struct blx__units *units)
 	blx__agent_init(&steward->agent, &ops, steward, units, blx__group_own_name(steward->group));
 	steward->agent.member = (int64_t)blx__group_own_id(steward->group);
 	blx__steward_open_boot(steward);
+	steward->sources = blx__sources_file_open(blx__group_env(steward->group),
+		blx__group_info(steward->group)->data_dir, steward->boot.id);
+	steward->agent.saved = steward->sources != NULL ? &steward->sources->saved : NULL;
 	blx__cluster_id_text(
 		blx__group_info(steward->group)->identity->cluster_id, steward->agent.cluster);
 	if (blx__group_env(steward->group)->ops->run_two != NULL) {
@@ -670,6 +675,7 @@ void blx__steward_end(struct blx__steward *steward, void (*cb)(void *data), void
 	blx__timer_stop(blx__group_env(steward->group), &steward->pause);
 	read_told(steward);
 	blx__steward_note_stop(steward);
+	blx__sources_file_update(steward->sources);
 	blx__agent_end(&steward->agent);
 	steward->units->ops->close(steward->units, cb, data);
 }
@@ -685,6 +691,7 @@ void blx__steward_finish(struct blx__steward *steward)
 		blx__workloads_finish(steward->workloads);
 		blx__free(steward->workloads);
 	}
+	blx__sources_file_destroy(steward->sources);
 	blx__buf_finish(&steward->body);
 	blx__buf_finish(&steward->status.body);
 }

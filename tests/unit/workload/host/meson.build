@@ -9,7 +9,8 @@ foreach name : ['agent', 'agent_probe', 'crash', 'hosts', 'lease_fault', 'lease_
       link_with: member_libs, dependencies: member_deps),
     suite: 'unit', timeout: 120)
 endforeach
-foreach name : ['boot', 'bound', 'data_steps', 'evidence', 'fence_limit', 'halt', 'owner', 'program_needs', 'redirect', 'taken_ports']
+foreach name : ['boot', 'bound', 'data_steps', 'evidence', 'fence_limit', 'halt', 'owner', 'program_needs', 'redirect',
+                'sources_file', 'taken_ports']
   test('unit-host-' + name, executable('test-host-' + name, files('test_' + name + '.c'), kwargs: member_args),
     suite: 'unit')
 endforeach
