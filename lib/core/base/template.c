@@ -365,15 +365,3 @@ int blx__template_fill(const struct blx__template *template, blx_error *error)
 	}
 	return rv;
 }
-
-int blx__template_read(blx_reader *reader, blx__template_write *write, void *data, blx_error *error)
-{
-	const char *line;
-	int rv;
-
-	while ((rv = blx_reader_line(reader, &line, NULL, error)) == 0 && line != NULL) {
-		write(data, line, strlen(line));
-		write(data, "\n", 1);
-	}
-	return rv;
-}

@@ -45,8 +45,8 @@ struct blx__template {
 	 * name or the port is unknown, so the range has no endpoints. NULL: no range has any. */
 	int (*resolve)(void *data, const char *name, const char *port_name,
 		struct blx__template_range *range, blx_error *error);
-	/* Gets the line and the cause of each such range. Also told if a text that can have no
-	 * values has no range. May be NULL. */
+	/* Gets the line and the cause of each such range. Also called if a template has no
+	 * range and can have no values. May be NULL. */
 	void (*warn)(void *data, const char *text);
 	/* These check the name in such a tag, and write what it stands for. They return NULL, or
 	 * the words that precede the name in a refusal. Both NULL: there are no such tags. */
@@ -54,10 +54,6 @@ struct blx__template {
 	const char *(*insert_port)(void *data, const char *name, bool writes);
 	void *data;
 };
-
-/* Writes the text of a template, with a line feed after each line. */
-int blx__template_read(
-	blx_reader *reader, blx__template_write *write, void *data, blx_error *error);
 
 /* Checks all of the text, also the parts that no endpoint needs. BLX_EINVAL, or a code of resolve.
  */

@@ -51,11 +51,6 @@ static blx_value *stored_value(const struct run *run, const char *path)
 
 /* ---- tags ----------------------------------------------------------------------- */
 
-static void write_to_file(void *data, const char *text, size_t len)
-{
-	(void)fwrite(text, 1, len, data);
-}
-
 static void write_nothing(void *data, const char *text, size_t len)
 {
 	(void)data;
@@ -137,23 +132,12 @@ static int check_text(
 		.insert_port = insert_port,
 		.data = check};
 	blx_reader *reader = NULL;
-	char *text = NULL;
-	size_t text_len;
-	FILE *to = open_memstream(&text, &text_len);
-	int rv = to != NULL ? blx_reader_create(bytes, len, path, &reader, error) : 0;
-	bool is_whole;
+	int rv = blx_reader_create(bytes, len, path, &reader, error);
 
-	rv = rv != 0 || to == NULL ? rv : blx__template_read(reader, write_to_file, to, error);
-	is_whole = to != NULL && !ferror(to);
-	is_whole = to != NULL && fclose(to) == 0 && is_whole;
-	if (rv == 0) {
-		template.reader = reader;
-		template.text = text;
-		rv = is_whole ? blx__template_fill(&template, error)
-			      : blx__error_set(error, BLX_ENOMEM, "out of memory");
-	}
+	template.reader = reader;
+	rv = rv != 0 ? rv : blx_reader_all(reader, &template.text, &len, error);
+	rv = rv != 0 ? rv : blx__template_fill(&template, error);
 	blx_reader_free(reader);
-	free(text);
 	return rv;
 }
 

@@ -55,14 +55,9 @@ static void warn(void *data, const char *text)
 	(void)json_object_set_new_nocheck(renderer->warnings, text, json_null());
 }
 
-static void write_to_file(void *data, const char *text, size_t len)
-{
-	(void)fwrite(text, 1, len, data);
-}
-
 static void write_content(void *data, const char *text, size_t len)
 {
-	write_to_file(((struct renderer *)data)->to, text, len);
+	(void)fwrite(text, 1, len, ((struct renderer *)data)->to);
 }
 
 static int resolve(void *data, const char *name, const char *port_name,
@@ -317,14 +312,18 @@ static int check_file(const blx_render_opts *opts, blx_error *error)
 /* Returns the text with a line feed after each line. Free it. */
 static int template_read(blx_reader *reader, char **ret_text, blx_error *error)
 {
+	const char *text;
 	size_t len;
-	FILE *to = open_memstream(ret_text, &len);
-	int rv = to != NULL ? blx__template_read(reader, write_to_file, to, error) : 0;
-	bool is_whole = to != NULL && !ferror(to);
+	int rv = blx_reader_all(reader, &text, &len, error);
 
-	is_whole = to != NULL && fclose(to) == 0 && is_whole;
-	return rv != 0 || is_whole ? rv
-				   : blx__error_set(error, BLX_ENOMEM, "a template: out of memory");
+	if (rv != 0) {
+		return rv;
+	}
+	if (asprintf(ret_text, len > 0 && text[len - 1] != '\n' ? "%s\n" : "%s", text) < 0) {
+		*ret_text = NULL;
+		return blx__error_set(error, BLX_ENOMEM, "a template: out of memory");
+	}
+	return 0;
 }
 
 int blx_endpoints_render(

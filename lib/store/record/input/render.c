@@ -25,11 +25,6 @@ static struct blx__file_form form_of(const struct blx__input *input)
 	return form;
 }
 
-static void append(void *data, const char *text, size_t len)
-{
-	blx__buf_append(data, text, len);
-}
-
 static void write_content(void *data, const char *text, size_t len)
 {
 	struct filling *filling = data;
@@ -102,20 +97,13 @@ static int fill(struct filling *filling, const struct blx__input *input, blx_err
 		.insert_port = insert_port,
 		.data = filling};
 	blx_reader *reader = NULL;
-	struct blx__buf text;
+	size_t len;
 	int rv = blx_reader_create(input->data, input->len, input->text, &reader, error);
 
-	blx__buf_init(&text);
 	blx__buf_reset(&filling->content);
-	rv = rv != 0 ? rv : blx__template_read(reader, append, &text, error);
-	blx__buf_append(&text, "", 1);
-	if (rv == 0 && blx__buf_ok(&text)) {
-		template.reader = reader;
-		template.text = (const char *)text.data;
-		rv = blx__template_fill(&template, error);
-	}
-	filling->content.failed |= !blx__buf_ok(&text);
-	blx__buf_finish(&text);
+	template.reader = reader;
+	rv = rv != 0 ? rv : blx_reader_all(reader, &template.text, &len, error);
+	rv = rv != 0 ? rv : blx__template_fill(&template, error);
 	blx_reader_free(reader);
 	return rv;
 }

@@ -29,8 +29,8 @@ struct sources {
 	struct blx__buf delivery; /* empty: none */
 	int64_t digest;
 	int64_t definition; /* as started_with of the record */
-	uint64_t ports; /* a digest of those in its variables */
-	uint64_t stamp; /* of the store's sources when its secrets were resealed; 0: never */
+	uint64_t ports;     /* a digest of those in its variables */
+	uint64_t stamp;     /* of the store's sources when its secrets were resealed; 0: never */
 };
 
 /* As the fields reload_failed and reload_error. */
@@ -206,7 +206,8 @@ void blx__agent_files_take(struct blx__agent_entry *entry, const struct blx__ser
 	if (!entry->wish.owned) {
 		blx__agent_files_drop(entry);
 	} else if (entry->inputs.files == NULL &&
-		   (is_kept_current(service) || service->reload_error[0] != '\0' || saved_of(entry).len > 0)) {
+		   (is_kept_current(service) || service->reload_error[0] != '\0' ||
+			   saved_of(entry).len > 0)) {
 		entry->inputs.files = blx__calloc(1, sizeof *files);
 	}
 	files = entry->inputs.files;

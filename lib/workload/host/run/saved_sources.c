@@ -112,10 +112,10 @@ void blx__saved_sources_decode(
 {
 	size_t body_len = len > sizeof(uint32_t) ? len - sizeof(uint32_t) : 0;
 	struct blx__reader reader = blx__reader_of(data, body_len);
-	bool is_valid = body_len > 0 &&
-			blx__load_u32((const uint8_t *)data + body_len) ==
-				blx__crc32c(0, data, body_len) &&
-			blx__get_u8(&reader) == FORMAT && blx__get_u64(&reader) == (uint64_t)boot;
+	bool is_valid =
+		body_len > 0 &&
+		blx__load_u32((const uint8_t *)data + body_len) == blx__crc32c(0, data, body_len) &&
+		blx__get_u8(&reader) == FORMAT && blx__get_u64(&reader) == (uint64_t)boot;
 
 	PRE(saved->by_service.count == 0);
 

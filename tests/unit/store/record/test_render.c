@@ -58,8 +58,9 @@ static void render(const char *template, int code, const char *expected)
 Test(render, a_template_names_the_ports_files_and_secrets_of_its_service)
 {
 	render("", 0, "");
-	render("listen {{port http}};\r\n{{ value password }}", 0, "listen 8080;\n$password$\n");
-	render("{{range app}}{{value big}}{{else}}{{port http}}{{end}}", 0, "8080\n");
+	render("listen {{port http}};\r\n{{ value password }}", 0, "listen 8080;\n$password$");
+	render("{{range app}}{{value big}}{{else}}{{port http}}{{end}}", 0, "8080");
+	render("{{port http}}\r\n\n", 0, "8080\n\n");
 }
 
 Test(render, a_template_reaches_nothing_else)
@@ -81,7 +82,7 @@ Test(render, a_template_reaches_nothing_else)
 
 Test(render, a_value_cannot_name_a_secret)
 {
-	render("{{value tagged}}", 0, "{{value password}}\n");
+	render("{{value tagged}}", 0, "{{value password}}");
 	render("{{value binary}}", BLX_EINVAL, "NUL byte");
 }
 
@@ -90,7 +91,7 @@ Test(render, a_file_that_everybody_reads_has_no_secret)
 	options = "template,mode=0444";
 	render("{{value password}}", BLX_EINVAL, "everybody");
 	options = "template,mode=0440";
-	render("{{value password}}", 0, "$password$\n");
+	render("{{value password}}", 0, "$password$");
 }
 
 Test(render, the_filled_files_have_a_limit)
