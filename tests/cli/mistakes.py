@@ -42,6 +42,8 @@ WORDS = (
     (ITEMS + "$CREDENTIALS_DIRECTORY/pw", 5, "nothing replaces $CREDENTIALS_DIRECTORY by"),
     (ITEMS + '"--port=${PORT}"', 5, "nothing replaces ${PORT} by"), (ITEMS + "~/web.conf", 5, 'the "~"'),
     (WEB + "env: {PORT: '${BLIXARD_PORT_HTTP}'}", 3, "because no port is auto"),
+    (WEB + 'ports: {http: auto}\n    env: {P: "${NOMAD_PORT_http}"}', 4,
+     "nothing replaces ${NOMAD_PORT_http} by its value; the number of a port is ${BLIXARD_PORT_NAME}"),
     (WEB + "env: {PATH: \"$PATH:/opt\"}", 3, "nothing replaces $PATH by"),
     (WEB + 'command: [/bin/web, ">", /tmp/log]', 3, '">" is an argument'),
     (WEB + 'command: [/bin/web, "&"]', 3, '"&" is an argument'),

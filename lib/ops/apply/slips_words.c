@@ -32,6 +32,7 @@ static const char *find_variable(const char *string, int *ret_len)
 		if (len > 1 && strchr(CAPITALS, name[0]) != NULL &&
 			(has_braces || ((at == string || strchr("=:/", at[-1]) != NULL) &&
 					       strchr(":/.", name[len]) != NULL))) {
+			len += has_braces ? strcspn(name + len, "}" BLANKS) : 0;
 			*ret_len = (int)(name + len - at) + (has_braces && name[len] == '}');
 			return at;
 		}
@@ -85,10 +86,12 @@ static bool warn_of_variable(
 		search->syntax->is_json) {
 		return false;
 	}
-	blx__slip_warn(search, word,
-		"%s: nothing replaces %.*s by its value; let /bin/sh -c do that, or use single "
-		"quotes if the program does",
-		field, len < 60 ? len : 60, variable);
+	blx__slip_warn(search, word, "%s: nothing replaces %.*s by its value; %s", field,
+		len < 60 ? len : 60, variable,
+		search->has_auto_port && memmem(variable, (size_t)len, "PORT", 4) != NULL
+			? "the number of a port is " PORT_REFERENCE
+			  "NAME}, with its name in capitals"
+			: "let /bin/sh -c do that, or use single quotes if the program does");
 	return true;
 }
 
