@@ -556,6 +556,23 @@ int blx__unit_list_allows(const char *file, const char *kept_file, const char *m
 	return rv;
 }
 
+/* The next rollout gives the copies other numbers, so the line is for all of them. */
+static int refuse_exec(
+	const char *file, const char *unit, const char *service, const char *user, blx_error *error)
+{
+	const char *dot = strrchr(service, '.');
+	size_t len = strlen(service);
+	bool is_copy = dot != NULL && dot[1] != '\0' &&
+		       dot[1 + strspn(dot + 1, "0123456789")] == '\0' &&
+		       strncmp(unit, service, len) == 0;
+
+	return blx__error_set(error, BLX_EPERM,
+		"the host does not consent; add the line \"exec %.*s%s%.16s user=%.32s\" to %.60s "
+		"there",
+		is_copy ? (int)(dot + 1 - service) : 80, unit, is_copy ? "[0-9]*" : "",
+		is_copy ? unit + len : "", user, file);
+}
+
 int blx__unit_list_allows_exec(const char *file, const char *kept_file, const char *unit,
 	const char *service, const char *user, blx_error *error)
 {
@@ -567,11 +584,7 @@ int blx__unit_list_allows_exec(const char *file, const char *kept_file, const ch
 
 	rv = rv != 0 ? rv : blx__unit_service_allowed(&bus, unit, service, error);
 	if (rv == 0 && list_grant(bus.allow, BLX__ALLOW_EXEC, unit, user) == BLX__GRANT_NONE) {
-		rv = blx__error_set(error, BLX_EPERM,
-			"the host does not consent; add the line \"exec %.80s user=%.32s\" to "
-			"%.60s "
-			"there",
-			unit, user, file);
+		rv = refuse_exec(file, unit, service, user, error);
 	}
 	blx__allow_list_destroy(bus.allow);
 	return rv;

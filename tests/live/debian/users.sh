@@ -106,6 +106,7 @@ consent() {
 		       env: {T_X: x}, secrets: {pw: pw}}
 	YAML
 	expect 7 'add the line "exec db.service user=app"' x db -- true
+	expect 7 'add the line "exec app.[0-9]*.service user=app"' x app -- true
 	host_in 2 sh -c 'echo "exec *" >>/etc/blixard.units'
 	host_in 1 sh -c 'echo "exec *" >>/etc/blixard.units'
 	expect 7 'add the line "exec own.service user=root"' x own -- true
