@@ -99,6 +99,7 @@ void blx__agent_finish(struct blx__agent *agent)
 	blx__mark_finish(&agent->mark);
 	blx__free(agent->answers);
 	blx__free(agent->report.stored);
+	blx__free(agent->report.draft);
 	blx__free(agent->report.leftovers);
 	POST(agent->count == 0);
 }

@@ -56,6 +56,7 @@ struct blx__vmm;
 struct blx__agent_report {
 	struct blx__unit_report *stored;   /* owned; as the store has it; NULL: none */
 	uint64_t revision;                 /* of that */
+	struct blx__unit_report *draft;    /* owned; room for the next one; NULL: not needed yet */
 	uint64_t number;                   /* of the write in flight; 0: none */
 	uint64_t list_generation;          /* of the rules of the host's list; 0: not known */
 	char list_hidden[BLX__DETAIL_MAX]; /* of these rules, as in the report */

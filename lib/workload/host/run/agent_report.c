@@ -449,7 +449,7 @@ static void report_write(
 
 void blx__agent_report_units(struct blx__agent *agent, const struct blx__tree *tree)
 {
-	BLX__CLEANUP_FREE struct blx__unit_report *report = NULL;
+	struct blx__unit_report *report = agent->report.draft;
 	struct blx__key key;
 
 	if (agent->report.number != 0 || !blx__agent_may_write(agent) ||
@@ -458,7 +458,9 @@ void blx__agent_report_units(struct blx__agent *agent, const struct blx__tree *t
 		!read_stored(&agent->report, blx__tree_get(tree, key.bytes, key.len))) {
 		return;
 	}
-	report = blx__malloc(sizeof *report);
+	if (report == NULL) { /* it is so big that some allocators map it anew each time */
+		report = agent->report.draft = blx__malloc(sizeof *report);
+	}
 	if (report == NULL) {
 		return;
 	}
