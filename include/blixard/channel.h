@@ -75,7 +75,11 @@ BLX_API void blx_logs_opts_init(blx_logs_opts *opts);
 /* Opens the journal of a service's unit on one node, as journalctl prints it. Needs the right
  * "svc" at /:services/NAME, and without a node also "read". BLX_ENOENT: there is no such service,
  * or it is on no node. BLX_EPERM also: the host's list does not allow the unit. To follow a
- * service across failures and moves, use blx_logs_read(). */
+ * service across failures and moves, use blx_logs_read().
+ *
+ * With opts->node, name may also be a copy that has been removed, or a deployment. The journal of a
+ * deployment has all copies that have run on the node so far, and needs "svc" at all services. For
+ * both, a member of release 0.3 answers BLX_ENOENT. */
 BLX_API int blx_service_logs_open(blx_client *client, const char *name, const blx_logs_opts *opts,
 	blx_channel **ret_channel, blx_error *error);
 

@@ -45,6 +45,7 @@ struct blx__unit_bus {
 	char *run_dir;
 	char *unit_dir;
 	char *guard_command;
+	char *gate_command;            /* blixard-gate if it is beside that, or else the same */
 	struct blx__allow_list *allow; /* owned; NULL: the host has no list */
 	void (*list_cb)(void *data);   /* of list_follow(); NULL: none */
 	void *list_data;
@@ -293,9 +294,6 @@ void blx__unit_delay_offer(
 	struct blx__unit_manager *manager, sd_bus *bus, const struct blx__unit_setup *setup);
 sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const char *unit, const struct blx__unit_setup *setup, const char *user);
-/* The same for BLX__UNIT_CHECK. stdin_fd is that of a fence agent, and borrowed; -1: none. */
-sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bus *bus,
-	const struct blx__unit_setup *setup, const char *user, int stdin_fd);
 
 /* ---- unit_stay.c ---- */
 

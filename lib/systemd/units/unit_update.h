@@ -58,6 +58,9 @@ void blx__doing_update_ended(struct blx__doing *doing, const char *result);
 
 /* ---- unit_setup.c ---- */
 
+/* For BLX__UNIT_CHECK. stdin_fd is that of a fence agent, and borrowed; -1: none. */
+sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bus *bus,
+	const struct blx__unit_setup *setup, const char *user, int stdin_fd);
 /* Like blx__unit_check_message(), for a program that finds the draft in place of the directory. */
 sd_bus_message *blx__unit_test_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const struct blx__unit_setup *setup, const char *user, const struct blx__files_dir *dir);
