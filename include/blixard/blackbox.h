@@ -27,8 +27,9 @@ BLX_API int blx_blackbox_open(const char *data_dir, blx_blackbox **ret_box, blx_
 
 /*
  * Records a message. Call it from the callback of blx_log_fields_set(), with the same arguments.
- * It never waits for the disk. It ignores a level above BLX_LOG_INFO, and events that any client
- * can cause in numbers, such as refusals.
+ * It never waits for the disk, except with the event "abort", which precedes the end of the
+ * process. It ignores a level above BLX_LOG_INFO, and events that any client can cause in numbers,
+ * such as refusals.
  */
 BLX_API void blx_blackbox_add(blx_blackbox *box, int level, const char *component,
 	const char *message, const blx_log_field *fields, size_t count);

@@ -295,6 +295,23 @@ BLX_API int blx_member_force_remove(
 BLX_API int blx_member_set_address(blx_client *client, const char *name, const char *address,
 	uint32_t timeout_ms, blx_error *error);
 
+enum blx_member_change {
+	BLX_MEMBER_PROMOTE = 1,
+	BLX_MEMBER_DEMOTE = 2,
+	BLX_MEMBER_REMOVE = 3,
+	BLX_MEMBER_FORCE_DEMOTE = 4,
+	BLX_MEMBER_FORCE_REMOVE = 5,
+	BLX_MEMBER_SET_ADDRESS = 6,
+	BLX_MEMBER_TRANSFER = 7 /* blx_leader_transfer() */
+};
+
+/* Changes a member without waiting. change is an enum blx_member_change, which names the blocking
+ * form. address must be NULL, except for BLX_MEMBER_SET_ADDRESS. The call copies its arguments.
+ * Returns 0, or a negative code; cb then never fires. ret_op may be NULL. */
+BLX_API int blx_member_change_async(blx_client *client, int change, const char *name,
+	const char *address, uint32_t timeout_ms, blx_async_cb cb, void *data, blx_op **ret_op,
+	blx_error *error);
+
 /* Space for the text of a pin, which identifies a key, and its NUL. */
 #define BLX_PIN_SIZE 44
 
@@ -338,6 +355,14 @@ BLX_API void blx_token_opts_init(blx_token_opts *opts);
  */
 BLX_API int blx_token_create(
 	blx_client *client, const blx_token_opts *opts, char **ret_token, blx_error *error);
+
+/* token is borrowed until return, and NULL unless code is BLX_OK. error is never NULL. */
+typedef void (*blx_token_cb)(int code, const blx_error *error, const char *token, void *data);
+
+/* The asynchronous form of blx_token_create(). It copies its arguments. Returns 0, or a negative
+ * code; cb then never fires. ret_op may be NULL. */
+BLX_API int blx_token_create_async(blx_client *client, const blx_token_opts *opts, blx_token_cb cb,
+	void *data, blx_op **ret_op, blx_error *error);
 
 /* Options of blx_client_enroll(). */
 typedef struct blx_enroll_opts {

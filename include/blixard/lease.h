@@ -82,13 +82,16 @@ BLX_API int blx_txn_put_leased(
 
 /* ---- held ---------------------------------------------------------------------------- */
 
-/* A lease that a thread of the library renews. All functions are safe from any thread; call
- * blx_lease_free() only once. The client must outlive the lease. */
+/* A lease that the client's loop renews, so it needs no thread of its own. All functions are safe
+ * from any thread; call blx_lease_free() only once. The client must outlive the lease. */
 typedef struct blx_lease blx_lease;
 
 enum blx_lock_flags {
 	/* Wait in a queue: first come, first served. See "locks and elections" below. */
-	BLX_LOCK_FAIR = 1
+	BLX_LOCK_FAIR = 1,
+	/* Needs on_change. Retry after temporary errors, and begin again with a new lease after
+	 * each loss. The wait has no limit, so timeout_ms must be 0 or BLX_FOREVER. */
+	BLX_LEASE_RESUME = 2
 };
 
 typedef struct blx_lease_opts {
@@ -100,10 +103,12 @@ typedef struct blx_lease_opts {
 	const char *holder; /* as in blx_lease_grant() */
 	/* Called once when the lease can no longer be relied on: it has ended, or could not
 	 * be renewed in time. For a lock or an election also when its value was deleted or
-	 * overwritten. Runs on the library's own thread. Must not release the lease. */
+	 * overwritten. Runs on a thread of the library, and may block without delaying any
+	 * renewal. Must not release the lease. BLX_EINVAL with BLX_NODE_NO_THREADS, like stop_fd.
+	 */
 	void (*on_lost)(void *data);
 	void *data;
-	uint32_t flags; /* for a lock or an election: enum blx_lock_flags */
+	uint32_t flags; /* enum blx_lock_flags */
 	/*
 	 * For a lock or an election: a descriptor that ends the wait when it is readable, such as
 	 * a signalfd, or an eventfd or a pipe to which a signal handler writes. The call then
@@ -111,36 +116,51 @@ typedef struct blx_lease_opts {
 	 * descriptor, and ignores it after the call. 0 or less: none.
 	 */
 	int stop_fd;
+	/*
+	 * Not NULL: the call returns its handle at once, and works in callbacks and in the host's
+	 * loop. Not with on_lost or stop_fd. on_change runs on the loop thread, after the handle is
+	 * stored and never after it is freed. It may free the handle, which also ends a wait.
+	 *
+	 * BLX_OK: the lease or lock is held now. Any other code: it is not held. BLX_ENOENT: it was
+	 * lost; with BLX_LEASE_RESUME the next attempt has begun, and only then do further calls
+	 * follow. BLX_ECANCELED: the member was stopped. Other codes as for the blocking form.
+	 *
+	 * A loop that is blocked neither renews nor calls on_change. So after a pause, check the
+	 * time left before you rely on the lease.
+	 */
+	blx_async_cb on_change;
 } blx_lease_opts;
 
 #define BLX_LEASE_OPTS_INIT                                                                        \
 	{                                                                                          \
-		sizeof(blx_lease_opts), 0, 0, NULL, NULL, NULL, 0, 0                               \
+		sizeof(blx_lease_opts), 0, 0, NULL, NULL, NULL, 0, 0, NULL                         \
 	}
 BLX_API void blx_lease_opts_init(blx_lease_opts *opts);
 #define blx_lease_opts_init(opts) BLX_GROWN_INIT(blx_lease_opts, BLX_LEASE_OPTS_INIT, opts)
 
 /* Grants a lease and renews it in the background until blx_lease_free(). opts may be
- * NULL. */
+ * NULL. Waits for the grant, unless opts->on_change is set. */
 BLX_API int blx_lease_hold(
 	blx_client *client, const blx_lease_opts *opts, blx_lease **ret_lease, blx_error *error);
 
-/* Returns the id of the lease, for blx_write_opts.lease_id and blx_txn_put_leased(). */
+/* Returns the id of the lease, for blx_write_opts.lease_id and blx_txn_put_leased(). With on_change
+ * it is that of the latest grant, and 0 before the first. */
 BLX_API uint64_t blx_lease_id(const blx_lease *lease);
 
 /* Returns how long the lease can still be relied on without a renewal, by this process's
- * clock. 0: the lease is lost, or was acquired by the parent of this forked child. */
+ * clock. 0: the lease is not held, or was acquired by the parent of this forked child. */
 BLX_API uint32_t blx_lease_left_ms(blx_lease *lease);
 
 /* Returns a descriptor for poll(). It becomes readable when the lease is lost, before on_lost is
  * called, and stays so. The lease owns the descriptor: neither read nor close it. BLX_EBUSY: out of
- * file descriptors. BLX_EFORK: the lease was granted before a fork(). */
+ * file descriptors or threads. BLX_EFORK: the lease was granted before a fork(). BLX_EINVAL: the
+ * lease has on_change. */
 BLX_API int blx_lease_fd(blx_lease *lease);
 
 /* Revokes the lease and frees the handle. NULL is allowed. On the loop thread the call only begins
- * the revocation, and may block for 0.5 s if a renewal is in flight. If the cluster is unreachable,
- * or the member stops first, the lease expires after its time to live, and the library logs a
- * warning with the lease's id (blx_log_set()). */
+ * the revocation. It waits for on_lost or on_change if that runs on another thread. If the cluster
+ * is unreachable, or the member stops first, the lease expires after its time to live, and the
+ * library logs a warning with the lease's id (blx_log_set()). */
 BLX_API void blx_lease_free(blx_lease *lease);
 
 /* ---- locks and elections ---------------------------------------------------------------- */
@@ -167,7 +187,7 @@ typedef struct blx_lock blx_lock;
 /* Waits for the lock and holds it until blx_lock_free(). The value of the lock is opts->holder.
  * name must not contain "/". opts may be NULL. BLX_ETIMEOUT: another holder has the lock; the
  * message names it. BLX_ENOENT: the lease ended while waiting. BLX_ECANCELED: opts->stop_fd is
- * readable. */
+ * readable. With opts->on_change, the call does not wait. */
 BLX_API int blx_lock_acquire(blx_client *client, const char *name, const blx_lease_opts *opts,
 	blx_lock **ret_lock, blx_error *error);
 
@@ -177,11 +197,12 @@ BLX_API int blx_elect(blx_client *client, const char *name, const void *value, s
 	const blx_lease_opts *opts, blx_lock **ret_lock, blx_error *error);
 
 /* Reads the value of the current winner, like blx_get_consistent(). Its create revision is
- * the fencing token. BLX_ENOENT: nobody is elected. */
+ * the fencing token. BLX_ENOENT: nobody is elected. In a loop, watch /:elections/<name>. */
 BLX_API int blx_elected(blx_client *client, const char *name, const blx_read_opts *opts,
 	blx_value **ret_value, blx_error *error);
 
-/* Returns the fencing token: the revision at which the lock was acquired. */
+/* Returns the fencing token: the revision at which the lock was acquired. With on_change it is that
+ * of the latest acquisition, and 0 before the first. */
 BLX_API uint64_t blx_lock_fence(const blx_lock *lock);
 /* Returns the path of the lock's value, borrowed from the lock. */
 BLX_API const char *blx_lock_path(const blx_lock *lock);
@@ -190,7 +211,7 @@ BLX_API uint32_t blx_lock_left_ms(blx_lock *lock);
 /* Returns a descriptor that becomes readable when the lock is lost, as blx_lease_fd() does. */
 BLX_API int blx_lock_fd(blx_lock *lock);
 
-/* Adds a guard that this holder still has the lock. */
+/* Adds a guard that this holder still has the lock. It never holds before the first acquisition. */
 BLX_API int blx_txn_if_held(blx_txn *txn, const blx_lock *lock);
 
 /* Releases the lock and frees the handle, as blx_lease_free() does. NULL is allowed. Call it before

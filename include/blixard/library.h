@@ -24,9 +24,14 @@ enum blx_log_level { BLX_LOG_ERROR = 0, BLX_LOG_WARN = 1, BLX_LOG_INFO = 2, BLX_
 /* Called from the library's threads. message is borrowed until return. */
 typedef void (*blx_log_cb)(int level, const char *component, const char *message, void *data);
 
-/* Sets the callback that receives the library's log; the library itself prints nothing.
- * There is one callback per process. Set it before creating the first member or client.
- * NULL turns logging off. */
+/*
+ * Sets the callback that receives the library's log. There is one callback per process. Set it
+ * before creating the first member or client. NULL turns logging off.
+ *
+ * The library itself prints nothing, unless it finds one of its own invariants broken. It then
+ * writes one line to standard error, logs it as the event "abort" with BLX_LOG_ERROR, and calls
+ * abort(). The callback has 5 s to save that message, and must not use a member or a client.
+ */
 BLX_API void blx_log_set(int level_max, blx_log_cb cb, void *data);
 
 /* A fact of a message, for machines. A message with fields has MESSAGE_ID, BLX_EVENT and

@@ -31,6 +31,8 @@
  *
  * A failed disk stops the member, never the host. Its calls then fail with BLX_EUNAVAILABLE, and
  * blx_node_failure() returns the cause. blx_node_process() returns 0 until the host stops it too.
+ * The same happens, with BLX_EPERM, if the process drops root and so loses access to data_dir.
+ * Only a bug of the library ends the host: see blx_log_set().
  *
  * All functions are safe from any thread, except at the same time as blx_node_free().
  * blx_node_process(), blx_node_fd() and blx_node_timeout_ms() are for one thread.
@@ -182,8 +184,8 @@ enum blx_node_flags {
 	/*
 	 * Start no thread at all. Implies BLX_NODE_HOST_LOOP. blx_node_process() then writes the
 	 * log, and waits for the disk. It does snapshots and SQL in slices of about 2 ms. Addresses
-	 * of other members must be numeric. BLX_NODE_SERVICES, blx_async(), and leases and locks
-	 * that renew themselves need threads, and fail with BLX_EINVAL.
+	 * of other members must be numeric. BLX_NODE_SERVICES, blx_async(), and on_lost and
+	 * stop_fd of blx_lease_opts need threads, and fail with BLX_EINVAL.
 	 */
 	BLX_NODE_NO_THREADS = 16,
 	/*
@@ -295,6 +297,7 @@ typedef struct blx_node_opts {
 	/* A file of blx_cluster_bundle(): become one of the initial members. The file is then
 	 * removed. */
 	const char *bundle;
+	uint32_t join_timeout_ms; /* for the join by token; default BLX_TIMEOUT_DEFAULT_MS */
 } blx_node_opts;
 
 #define BLX_AGENTD_SOCKET   "/run/blixard-agentd/socket"
@@ -306,7 +309,7 @@ typedef struct blx_node_opts {
 	{                                                                                          \
 		sizeof(blx_node_opts), NULL, NULL, NULL, 0, 0, 0, 0, 0, 0, 0, NULL, NULL, NULL,    \
 			NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,    \
-			NULL, NULL, NULL, NULL                                                     \
+			NULL, NULL, NULL, NULL, 0                                                  \
 	}
 BLX_API void blx_node_opts_init(blx_node_opts *opts);
 #define blx_node_opts_init(opts) BLX_GROWN_INIT(blx_node_opts, BLX_NODE_OPTS_INIT, opts)

@@ -77,7 +77,8 @@ enum blx_record_kind {
 	 *	without_quorum   enum blx_without_quorum: "failover" (default) or "stay"; see stay.h
 	 *	maintenance      boolean: the cluster does nothing to it by itself
 	 *	ports            JSON: up to 8 ports of its host, such as {"http": 8080}. "auto"
-	 *	                 instead of a number lets the host assign one
+	 *	                 instead of a number lets the host assign one. A port that is "auto"
+	 *	                 reads as 0; assigned_ports has its number
 	 *	check            JSON: its health check; see below
 	 *	after            list: up to 8 services or deployments that must be ready before
 	 *	                 it starts

@@ -17,7 +17,7 @@
  *
  * If the reader falls so far behind that unread changes have been discarded, the watch ends
  * with BLX_EVENT_COMPACTED. Then open a new watch with BLX_WATCH_INITIAL, which begins with the
- * current state. A watch never skips a change silently.
+ * current state, or let BLX_WATCH_RESUME do that. A watch never skips a change silently.
  *
  * With shards (docs/operate/shards.md) the keys of a pattern may be in several groups, each with
  * revisions of its own. The events of each path are still complete and in order, with growing
@@ -57,19 +57,30 @@ enum blx_watch_flags {
 	 * order of a list, and then BLX_EVENT_SYNCED. Exactly the later changes follow, also with
 	 * shards. These first events have no previous value, no group and no `more`.
 	 *
-	 * blx_watch_open() reads the values into memory by linearizable reads, so it blocks, needs
+	 * blx_watch_open() reads the values into memory by linearizable reads, so it waits, needs
 	 * a quorum, and takes the rights "list" and "read". timeout_ms counts for each of its
 	 * steps. Not with a start, nor with BLX_WATCH_AUDIT.
 	 */
-	BLX_WATCH_INITIAL = 8
+	BLX_WATCH_INITIAL = 8,
+	/* Never wait in blx_watch_open(), which then works in callbacks and in the host's loop. The
+	 * watch finds its start and reads the present values afterwards. An error of that ends the
+	 * watch. Without a start or BLX_WATCH_INITIAL, the first changes may precede the start. */
+	BLX_WATCH_NO_WAIT = 16,
+	/*
+	 * With BLX_WATCH_INITIAL, for a cache: the watch does not end with BLX_EVENT_COMPACTED, but
+	 * reports the present values and BLX_EVENT_SYNCED again. So empty the cache at that event.
+	 * A change of access rules has the same effect. Except in a blx_watch_open() that waits,
+	 * the watch repeats its reads after temporary errors, such as BLX_ENOQUORUM.
+	 */
+	BLX_WATCH_RESUME = 32
 };
 
 enum blx_event_kind {
 	BLX_EVENT_PUT = 1,      /* a value was set */
 	BLX_EVENT_DELETE = 2,   /* a value was removed */
 	BLX_EVENT_PROGRESS = 3, /* all matching changes up to this revision were reported */
-	/* The next changes were discarded, and the watch has ended. Read the current state
-	 * at this revision or a later one, and start again from there. */
+	/* The next changes were discarded, and the watch has ended, unless it has BLX_WATCH_RESUME.
+	 * Read the current state at this revision or a later one, and start again from there. */
 	BLX_EVENT_COMPACTED = 4,
 	/* With BLX_WATCH_AUDIT: a request was refused with BLX_EPERM. The watch first reports up to
 	 * 256 earlier refusals. After a change to another member, it may repeat some. */
@@ -178,7 +189,7 @@ BLX_API void blx_watch_opts_init(blx_watch_opts *opts);
  * Opens a watch. pattern and opts (may be NULL) are borrowed until return, the client until
  * blx_watch_free(). The call returns at once, unless it has no start and must ask for the current
  * revisions. A client of blx_client_open() must. So must that of a member in this process if the
- * pattern reaches sharded keys, except on the loop thread.
+ * pattern reaches sharded keys, except on the loop thread. BLX_WATCH_NO_WAIT avoids all waits.
  *
  * BLX_EINVAL: the pattern or an option is invalid. BLX_ETIMEOUT, BLX_ECONNECT. With
  * on_event also BLX_EUNAVAILABLE: the member in this process does not run. With shards also
@@ -215,7 +226,8 @@ BLX_API int blx_watch_next(
  * not wait, and is allowed in on_event.
  *
  * BLX_ETOOBIG: size is too small; BLX_WATCH_POSITION_SIZE never is. BLX_EBUSY: the watch has
- * BLX_WATCH_INITIAL, and has not reported BLX_EVENT_SYNCED yet. BLX_EFORK.
+ * BLX_WATCH_INITIAL, and has not reported BLX_EVENT_SYNCED yet, or it still looks for its start.
+ * BLX_EFORK.
  */
 BLX_API int blx_watch_position(blx_watch *watch, char *ret_text, size_t size, blx_error *error);
 

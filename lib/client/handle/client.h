@@ -96,6 +96,7 @@ struct blx_client {
 	struct blx__tasks tasks;                /* of blx_async(); has a lock of its own */
 	struct blx__sessions sessions;          /* have locks of their own */
 	struct blx__freelist freelist;          /* for asynchronous calls */
+	struct blx__alarms *_Atomic alarms;     /* owned; handle/alarm.h. NULL: not needed so far */
 	/* value of blx__forks() at creation; if it has changed, the handle is unusable */
 	unsigned forks;
 	struct blx__key root;     /* see handle/root.h; its length is 0 without one */
