@@ -228,18 +228,17 @@ BLX_API int blx_allow_list_ask(blx_client *client, const char *node, const char 
  * changes nothing. question is a JSON object, whose keys are all optional:
  *
  *	services  by name: a definition that is to replace the stored one; true: the stored one;
- *	          null: it is to be removed. Or the string "all", for all stored ones
- *	kept      by name: a definition that stays as it is stored, and is judged in less depth
+ *	          null: it is to be removed
+ *	kept      likewise, for definitions that stay as they are: hosts do not check them again,
+ *	          and capacity does not count. The string "all" stands for all stored ones
  *	files     by path: the size of a file that is to be put; null: it is to be removed
- *	programs  by SHA-256: the path of a program that is to be sent, which the call reads
- *	moves     by name: the node to which a service is to migrate with its local data
- *	key       the public key that all secrets are to have
- *	nodes     by name: a "fence_secret" or an "address" that the node is to get
+ *	moves     by name: the node to which a stored service is to migrate with its local data
+ *	nodes     by name: the "fence_secret", "address" or "service-address" that a node is to get
  *
  * A definition with "copies" is that of a deployment, one with "vm": true that of a VM, and one
  * with "job": true that of a job. docs/schema/obstacles.json describes the result:
  *
- *   {"obstacles":[{"name","kind","node","text","blocks"}],"fits":{NAME:[NODE]},"unasked":[NODE]}
+ *   {"obstacles":[{"name","kind","nodes","text","blocks"}],"fits":{NAME:[NODE]},"unasked":[NODE]}
  *
  * What the client may not read is no obstacle. With client NULL, only the question itself is
  * judged. Free *ret_json with blx_free(). BLX_EINVAL: the question is invalid.

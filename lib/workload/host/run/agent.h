@@ -149,6 +149,10 @@ struct blx__agent {
 	struct blx__program_store *programs; /* likewise; NULL: it takes no delivered programs */
 	struct blx__saved_sources *saved;    /* likewise; NULL: only this process knows them */
 	struct blx__agent_programs *wanted;  /* owned; of agent_programs.c; NULL: not needed yet */
+	/* Finds the first line that a definition, as JSON, needs and the rules of the host's list
+	 * lack. False: there is none. NULL: only a watch tells what the list forbids. */
+	bool (*find_unlisted)(const char *rules, const char *name, const char *definition,
+		char *ret_line, size_t size);
 	struct blx__agent_preflights *preflights; /* owned; NULL: not needed yet */
 	char cluster[BLX__CLUSTER_ID_TEXT];       /* its id, for stamps; empty: unknown */
 	const char *own_address;         /* borrowed; the member's. NULL: no TCP and HTTP checks */
