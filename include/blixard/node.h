@@ -371,10 +371,11 @@ BLX_API int blx_node_ready_wait(blx_node *node, uint32_t timeout_ms, blx_error *
  * blocks. In the host's loop, keep calling blx_node_process() in between.
  *
  * If the host shuts down, the result is BLX_EBUSY until its services have stopped and the cluster
- * knows that. They then start elsewhere at once, and not after a failover. This ends after twice
- * their longest stop timeout plus 10 s, or after 3 s without a leader. If the host does not shut
- * down, the result is 0 as soon as systemd has said so, and the services keep running. The unit of
- * your daemon needs "After=dbus.service dbus.socket", or the handover may give way to a failover.
+ * knows that. They then start elsewhere at once, and not after a failover. This ends after 3 s
+ * without a leader, or when each service has had twice its stop timeout plus 10 s since its turn to
+ * stop. Shared or DRBD data gets 5 min more to be released. If the host does not shut down, the
+ * result is 0 as soon as systemd has said so, and the services keep running. The unit of your
+ * daemon needs "After=dbus.service dbus.socket", or the handover may give way to a failover.
  *
  * A member with a driver that has BLX_DRIVER_HANDS_OVER always hands over, and takes no work until
  * its next start. Its stop does that by itself, so call this only to use the member afterwards.

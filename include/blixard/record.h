@@ -81,7 +81,7 @@ enum blx_record_kind {
 	 *	                 reads as 0; assigned_ports has its number
 	 *	check            JSON: its health check; see below
 	 *	after            list: up to 8 services or deployments that must be ready before
-	 *	                 it starts
+	 *	                 it starts. At a shutdown or a drain of their host, it stops first
 	 *	colocation       up to 8 services with the same one are placed and moved as one
 	 *	data             JSON: its directory (operate/data.md), as {"path": "/srv/db"},
 	 *and "shared": true, "drbd": RESOURCE or "replicated": true unless it is local;
@@ -146,7 +146,7 @@ enum blx_record_kind {
 	 *	failures         halved for every 5 minutes that it runs
 	 *	failed_at        time of the last failure
 	 *	failures_before  failures before the current owner was set
-	 *	stop_agreed      the stop_timeout in effect since the owner was set
+	 *	stop_agreed      the stop_timeout when the owner was set; the fence counts with it
 	 *	lease_epoch      that of the owner's node when it got the service
 	 *	waiver           enum blx_waiver: whether its owner may run it without a host lease
 	 *	node_maintenance boolean: the owner's node is in maintenance

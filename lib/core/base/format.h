@@ -147,6 +147,9 @@
 /* The first version whose members report their links. */
 #define BLX__FORMAT_LINKS 6
 
+/* Hosts report units whose program or libraries were replaced (service/unit_report.h). */
+#define BLX__FORMAT_REPLACED 6
+
 /* The first version in which a host and the leader write no field in common: rule/writers.h. */
 #define BLX__FORMAT_WRITERS 6
 

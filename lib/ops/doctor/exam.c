@@ -171,6 +171,8 @@ static const struct {
 	[RELOAD] = {"reload",
 		"See \"blixard logs NAME\", and correct the template, secret or file. "
 		"The service runs on meanwhile."},
+	[REPLACED] = {"replaced", "Run \"blixard svc restart NAME\" to use the new files."},
+	[REPLACED_COPY] = {"replaced", "Run \"blixard deploy restart NAME\" to use the new files."},
 	[NOT_READY] = {"not-ready", "See \"blixard logs NAME\". If the check is wrong, correct it: "
 				    "\"blixard svc set NAME --check CHECK\"."},
 	[CUT_OFF] = {"not-ready", "Repair that link: see \"ip link\" on its host, the cable and "

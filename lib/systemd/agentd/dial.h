@@ -43,6 +43,7 @@ struct blx__agentd_dial {
 	bool has_copies;        /* and BLX__AGENTD_COPIES */
 	bool has_holders;       /* and BLX__AGENTD_HOLDERS */
 	bool has_users;         /* and BLX__AGENTD_USERS */
+	bool has_stops;         /* and BLX__AGENTD_STOPS */
 	bool is_open;
 	bool closing;
 	blx_error refused; /* why blixard-agentd refuses this member; code 0: it does not */

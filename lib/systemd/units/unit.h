@@ -102,6 +102,12 @@ struct blx__unit_setup {
  * on the unit cancels it. */
 #define BLX__UNIT_UPDATE 72
 
+/* The verb of prepare_stop(). It replaces what the last such call has arranged for the unit, and
+ * runs beside its other operations. At a shutdown the unit stops before the units in setup->argv,
+ * which may be NULL. Unless setup->stop_timeout_ms is 0, the manager gives the unit's next stop
+ * that time. The guard's time for the unit does not change. */
+#define BLX__UNIT_PREPARE_STOP 73
+
 /* The SyslogIdentifier= of such programs, and the beginning of the names of their units. */
 #define BLX__CHECK_TAG "blixard-check"
 
@@ -110,6 +116,19 @@ struct blx__unit_setup {
 
 /* The sub-state beside BLX_UNIT_LOST if the manager exists, but does not answer. */
 #define BLX__SUB_HANGS "hangs"
+
+/* The member's own unit, and the sub-state that a probe of it gets while a restart stops it. */
+#define BLX__MEMBER_UNIT  "blixard.service"
+#define BLX__SUB_RESTARTS "restarts"
+
+/* What the host knows about a unit's run beside its status. All zero: nothing. */
+struct blx__unit_run_facts {
+	bool is_upgrading; /* the host's package manager has begun a change, and not finished it */
+	uint32_t invocation; /* of a unit that is up without a main process; differs for each start
+			      */
+	/* A program or library that the unit's processes run, and whose file was replaced since. */
+	char replaced[BLX__REPLACED_SIZE];
+};
 
 /* An operation on a unit. The asker owns its memory until done(). Each unit has one
  * operation at a time, but a stop cancels a start that is under way. */
@@ -182,6 +201,7 @@ struct blx__unit_watch {
 	/* Likewise, if it is exclusive: what of the unit escapes the gate or the guard, and the
 	 * remedy. Empty: nothing is known to. */
 	char unfenceable[BLX__UNFENCEABLE_SIZE];
+	struct blx__unit_run_facts run; /* likewise, unless it is a probe */
 	/* Called soon after watch(), and after each change. status->active is BLX_UNIT_LOST
 	 * while the manager cannot be reached. status is borrowed until return. */
 	void (*changed)(struct blx__unit_watch *watch, const blx_unit_status *status);
@@ -271,6 +291,8 @@ struct blx__units_ops {
 	/* Like call(), for BLX__UNIT_TIDY. Returns false if the table cannot do that for this unit;
 	 * done() is then not called. NULL: its units leave nothing behind. */
 	bool (*tidy)(struct blx__units *units, struct blx__unit_call *call);
+	/* The same for BLX__UNIT_PREPARE_STOP. NULL: no manager stops its units by itself. */
+	bool (*prepare_stop)(struct blx__units *units, struct blx__unit_call *call);
 	/* Returns what is wrong with the file of the host's list, with its name and line, and which
 	 * list is in force instead (units/list_choice.h). Empty: nothing. NULL: not known now. The
 	 * string is borrowed until the next call of the table. The function may be NULL. */

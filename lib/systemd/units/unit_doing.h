@@ -187,6 +187,11 @@ void blx__doing_reload(struct blx__doing *doing);
 /* The only step of BLX__UNIT_TIDY. */
 void blx__doing_tidy(struct blx__doing *doing);
 
+/* ---- unit_prepare_stop.c ---- */
+
+/* The steps of BLX__UNIT_PREPARE_STOP. */
+void blx__doing_prepare_stop(struct blx__doing *doing);
+
 /* ---- unit_remake.c ---- */
 
 /* The steps "stop" and "forget". */

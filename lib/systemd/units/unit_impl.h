@@ -62,10 +62,11 @@ struct blx__unit_bus {
 	bool ending;
 	struct blx__list gatings; /* changes of files that another thread makes */
 	bool has_warned_volatile;
-	struct blx__unit_notice *notice; /* owned; NULL: no cluster is involved */
-	struct blx__unit_needs *needs;   /* owned; NULL: none so far */
-	struct blx__post post;           /* reports the calls that have ended */
-	struct blx__list told;           /* calls that have ended */
+	struct blx__unit_notice *notice;     /* owned; NULL: no cluster is involved */
+	struct blx__unit_needs *needs;       /* owned; NULL: none so far */
+	struct blx__unit_upgrades *upgrades; /* likewise */
+	struct blx__post post;               /* reports the calls that have ended */
+	struct blx__list told;               /* calls that have ended */
 	struct blx__timer closed;
 	void (*close_cb)(void *data);
 	void *close_data;

@@ -21,6 +21,9 @@ enum blx__unit_lack {
 	BLX__UNIT_LACKS_ALL = 63
 };
 
+/* For the path of a program or library that was replaced under a unit. */
+#define BLX__REPLACED_SIZE 96
+
 /* The sub-state of a unit that is down, and whose cause is about one of its parts. */
 #define BLX__SUB_PARTS "parts"
 

@@ -17,6 +17,7 @@
 
 #include "store/kv/tree.h"
 #include "store/record/service/data_dir.h"
+#include "store/record/service/unit_lack.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/structs.h"
 
@@ -70,6 +71,9 @@ struct blx__unit_row {
 	 * to follow the node's name. Of BLX__UNIT_FAULT_NO_CARRIER: which link or network the host
 	 * lacks. May be empty. */
 	char refusal[BLX__REFUSAL_SIZE];
+	/* From BLX__FORMAT_REPLACED on: a program or library that the unit still runs, although the
+	 * host has replaced the file. Empty: none. */
+	char replaced[BLX__REPLACED_SIZE];
 	/* Of BLX__UNIT_FAULT_NO_PORT: the port, and the unit of the server that has it. */
 	int64_t port;
 	char taker[BLX__TAKER_SIZE];

@@ -70,9 +70,10 @@ struct blx__agent_wish {
 	bool sending;   /* this host owns the VM, and another one may have a copy of its guest */
 	bool receiving; /* this host may hold that copy, which is paused */
 	int64_t receiver_epoch;
-	int64_t stop_ms;
-	int64_t fence_ms;      /* that the leader counts with (service/fence_time.h) */
-	int64_t fence_timeout; /* of the service; 0: none */
+	int64_t stop_ms;        /* the agreed stop timeout, which the fence counts with */
+	int64_t raised_stop_ms; /* a longer one, for a planned stop; 0: none */
+	int64_t fence_ms;       /* that the leader counts with (service/fence_time.h) */
+	int64_t fence_timeout;  /* of the service; 0: none */
 	bool takes_fence_default;
 	bool said_silent;     /* the record says that the service manager does not answer */
 	int64_t check_digest; /* service/health_check.h; 0: no probes */
@@ -129,10 +130,15 @@ static inline bool blx__agent_has_stopped(
 	return !blx__agent_wish_is_to_run(wish) && blx__unit_is_inactive(status);
 }
 
+static inline int64_t blx__agent_planned_stop_ms(const struct blx__agent_wish *wish)
+{
+	return wish->raised_stop_ms > wish->stop_ms ? wish->raised_stop_ms : wish->stop_ms;
+}
+
 /* Returns how long the host waits for its stop of the unit, before it kills the unit. */
 static inline int64_t blx__agent_stop_limit_ms(const struct blx__agent_wish *wish)
 {
-	return 2 * wish->stop_ms + 5000;
+	return 2 * blx__agent_planned_stop_ms(wish) + 5000;
 }
 
 /* Returns the cause_sum of a wish whose record has that detail. */
@@ -211,6 +217,13 @@ struct blx__agent_view {
 	bool is_unbound;      /* it runs on without a lease, by a start of any process */
 	uint64_t copy_digest; /* that the host has noted for its start; 0: unknown */
 	const char *unfit;    /* what the host lacks to start it; NULL: nothing is known */
+	uint32_t invocation; /* tells the runs of a unit without a main process apart; 0: unknown */
+	bool is_upgrading;   /* the host's package manager is at work */
+	bool is_replaced;    /* it runs a program or library whose file was replaced */
+
+	/* Its next stop. */
+	bool awaits_dependents; /* a service that has it in "after" stops on this host first */
+	bool awaits_timeout;    /* systemd is about to get its raised stop timeout */
 
 	/* Its delivered program. */
 	bool lacks_program;

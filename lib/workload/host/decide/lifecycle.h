@@ -18,6 +18,7 @@ enum blx__end_cause {
 	BLX__END_OWN,          /* nothing is known but its status */
 	BLX__END_BEFORE_LEASE, /* it went down before the first lease of this process */
 	BLX__END_LEASE_LOST,   /* it went down without a lease, and was not started since */
+	BLX__END_UPGRADE,      /* another program has stopped it while packages were upgraded */
 };
 
 /* A floating address goes when the gate closes, even if the unit runs on. A start restores it. */
@@ -64,6 +65,7 @@ struct blx__lifecycle {
 	bool ran;              /* the unit was up, and its end has not been reported */
 	bool stop_failed;      /* the last stop did not stop the unit, so the next one is a kill */
 	bool is_tidy;          /* the unit was stopped, and nothing has started it since */
+	bool was_stopped;      /* by another program, since the last start of this host */
 	enum blx__end_cause end;
 	enum blx__address_setup address;
 	struct blx__run_memory job;
@@ -90,6 +92,8 @@ struct blx__lifecycle {
 	uint64_t retry_ns;       /* the earliest next start */
 	uint64_t stop_again_ns;  /* the earliest next stop */
 	uint64_t lapse_until_ns; /* until then the guard may stop the unit, for an expired lease */
+	uint64_t upgrade_ns;     /* the host noticed BLX__END_UPGRADE */
+	uint64_t early_until_ns; /* until then a replaced program means that the start came early */
 };
 
 enum blx__lifecycle_event_kind {

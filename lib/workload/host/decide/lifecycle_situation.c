@@ -20,6 +20,9 @@
 /* An upgrade of a unit's package may take its file away for a moment. */
 #define UNLOADABLE_FAILURES 3
 
+/* A package's question may wait for an operator who has left. */
+#define UPGRADE_NS (1800 * BLX__NS_PER_S)
+
 /* ---- conditions ------------------------------------------------------------------ */
 
 static bool is_proven(const struct blx__poll *poll)
@@ -48,6 +51,13 @@ static bool is_noted(const struct blx__poll *poll)
 	       (digest == poll->wish->restart_digest && !poll->wish->said_awaits_program);
 }
 
+static bool is_upgraded(const struct blx__poll *poll)
+{
+	return poll->state->end != BLX__END_UPGRADE || !poll->view->is_upgrading ||
+	       poll->now_ns - poll->state->upgrade_ns >= UPGRADE_NS ||
+	       blx__poll_is_restart_due(poll);
+}
+
 static uint32_t bit_if(enum blx__condition condition, bool holds)
 {
 	return (uint32_t)holds << condition;
@@ -65,6 +75,9 @@ uint32_t blx__poll_conditions(const struct blx__poll *poll)
 		       is_allowed && !view->bars_start && now_ns >= state->retry_ns) |
 	       bit_if(BLX__IF_MAY_STOP, is_allowed && now_ns >= state->stop_again_ns) |
 	       bit_if(BLX__IF_DELIVERED, !view->lacks_program) |
+	       bit_if(BLX__IF_UPGRADED, is_upgraded(poll)) |
+	       bit_if(BLX__IF_IN_TURN, !view->awaits_dependents) |
+	       bit_if(BLX__IF_EXTENDED, !view->awaits_timeout) |
 	       bit_if(BLX__IF_NOTED, is_noted(poll)) |
 	       bit_if(BLX__IF_SETTLED, unchanged_ns >= SETTLE_NS) |
 	       bit_if(BLX__IF_CERTAIN, is_certain(poll)) | bit_if(BLX__IF_PROVEN, is_proven(poll)) |

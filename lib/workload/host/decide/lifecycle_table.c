@@ -24,8 +24,8 @@
 
 #define INACTIVE  (P(DOWN) | P(ENDED) | P(UNSYNCED))
 #define UP        (P(RUNNING) | P(FOUND) | P(NO_ADDRESS) | P(FAILING) | P(UNHEALTHY) | \
-	P(UNLOADABLE))
-#define UNSTEADY  (P(STALE) | P(RESTART_WAIT) | P(RESTART_LOST) | P(CHANGING))
+	P(OUTDATED) | P(UNLOADABLE))
+#define UNSTEADY  (P(STALE) | P(RESTART_WAIT) | P(RESTART_LOST) | P(HUNG) | P(CHANGING))
 #define IN_FLIGHT (P(PREPARING) | P(STARTING) | P(STOPPING))
 #define KNOWN     (INACTIVE | UP | UNSTEADY | IN_FLIGHT | P(AT_GATE))
 
@@ -66,7 +66,7 @@ const struct blx__transition blx__transitions[] = {
 	/* == The service runs under a waiver */
 	/* No other host can have the service. */
 	{G(RUN) | G(RESTART) | G(DEFER), M(WAIVED), INACTIVE, ANY, ANY,
-		DO(START), IF(MAY_START) | IF(DELIVERED) | IF(SETTLED)},
+		DO(START), IF(MAY_START) | IF(DELIVERED) | IF(SETTLED) | IF(UPGRADED)},
 	/* Everything else needs the lease. */
 	{G(RUN) | G(RESTART) | G(DEFER), M(WAIVED), KNOWN & ~INACTIVE, ANY, ANY,
 		DO(WAIT), 0},
@@ -77,7 +77,7 @@ const struct blx__transition blx__transitions[] = {
 	/* == The unit is not to run here */
 	/* A stop overtakes a start. */
 	{G(STOP) | G(REPLACE), M(FULL), UP | UNSTEADY | P(STARTING), ANY, ANY,
-		DO(STOP), IF(MAY_STOP)},
+		DO(STOP), IF(MAY_STOP) | IF(IN_TURN) | IF(EXTENDED)},
 	/* A stop would make the start fail, where the gate only skips it. */
 	{G(STOP) | G(REPLACE), M(FULL), P(AT_GATE), ANY, ANY,
 		DO(STOP), IF(MAY_STOP) | IF(GATE_OVER)},
@@ -127,7 +127,7 @@ const struct blx__transition blx__transitions[] = {
 		DO(REPORT_END), IF(SETTLED)},
 	/* The start also fulfils a restart. */
 	{G(RUN) | G(RESTART), M(FULL), P(DOWN), ~F(START), ANY,
-		DO(START), IF(MAY_START) | IF(DELIVERED) | IF(NOTED)},
+		DO(START), IF(MAY_START) | IF(DELIVERED) | IF(NOTED) | IF(UPGRADED)},
 	/* systemd would leave the unit so for ever. */
 	{G(RUN) | G(RESTART), M(FULL), P(RESTART_LOST), F(NONE), ANY,
 		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(NOTED)},
@@ -154,6 +154,9 @@ const struct blx__transition blx__transitions[] = {
 	/* systemd refuses to bind the unit, which must not run for ever as Failed. */
 	{G(RUN) | G(RESTART), M(FULL), P(UNLOADABLE), ~F(START), ANY,
 		DO(STOP), IF(MAY_STOP) | IF(MAY_START)},
+	/* The unit's own timeout may be infinite. */
+	{SERVICE, ALLOWED, P(HUNG), ~F(START), ANY,
+		DO(KILL), IF(MAY_STOP)},
 
 	/* == The service is to run, and its unit runs or systemd works on it */
 	/* The unit is not interrupted. A restart that is due follows. */
@@ -164,11 +167,12 @@ const struct blx__transition blx__transitions[] = {
 		DO(BIND), IF(MAY_START)},
 	/* An operator's restart does not wait for RestartSec=. */
 	{G(RESTART), ALLOWED,
-	 P(RUNNING) | P(NO_ADDRESS) | P(FAILING) | P(UNHEALTHY) | P(RESTART_WAIT), ~F(START), ANY,
-		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(NOTED)},
+	 P(RUNNING) | P(NO_ADDRESS) | P(FAILING) | P(UNHEALTHY) | P(OUTDATED) | P(RESTART_WAIT),
+	 ~F(START), ANY,
+		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(NOTED) | IF(EXTENDED)},
 	/* systemd would repeat that for ever, without any notice. */
 	{G(RUN) | G(MAINTAIN), ALLOWED,
-	 P(RUNNING) | P(FAILING) | P(UNHEALTHY) | P(RESTART_WAIT), F(CRASH), ANY,
+	 P(RUNNING) | P(FAILING) | P(UNHEALTHY) | P(OUTDATED) | P(RESTART_WAIT), F(CRASH), ANY,
 		DO(REPORT_CRASH), 0},
 	/* Likewise. */
 	{SERVICE, ALLOWED, P(RESTART_LOST) | P(AT_GATE) | P(CHANGING), F(CRASH), ANY,
@@ -179,8 +183,11 @@ const struct blx__transition blx__transitions[] = {
 	/* The leader has not moved the service. */
 	{G(RUN), ALLOWED, P(UNHEALTHY), F(NONE), ANY,
 		DO(RESTART), IF(MAY_START) | IF(DELIVERED)},
+	/* The package's own start has found the unit running, and has done nothing. */
+	{G(RUN), ALLOWED, P(OUTDATED), F(NONE), ANY,
+		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(EXTENDED)},
 	/* These phases are not defined in maintenance. */
-	{G(MAINTAIN), ALLOWED, P(FAILING) | P(UNHEALTHY), F(NONE), ANY,
+	{G(MAINTAIN), ALLOWED, P(FAILING) | P(UNHEALTHY) | P(OUTDATED), F(NONE), ANY,
 		DO(IMPOSSIBLE), 0},
 	/* A service that always crashes is not reported as Running in between. */
 	{G(RUN) | G(MAINTAIN), ALLOWED, P(RUNNING), F(NONE), R(STARTING) | R(STOPPED) | R(FAILED),

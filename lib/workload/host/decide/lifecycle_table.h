@@ -65,12 +65,17 @@ enum blx__unit_phase {
 	BLX__UNIT_IS_NO_ADDRESS,   /* running, but its floating address may be gone */
 	BLX__UNIT_IS_FAILING,      /* running, and its check has given up; never in maintenance */
 	BLX__UNIT_IS_UNHEALTHY,    /* likewise, and the record has that failure */
+	BLX__UNIT_IS_OUTDATED,     /* running, but the host has started it in the middle of an
+				    * upgrade, which has then replaced its program; never in
+				    * maintenance */
 	BLX__UNIT_IS_UNLOADABLE,   /* found, without a usable unit file, after three failures */
 	BLX__UNIT_IS_STALE,        /* a copy of another template runs, or the stop of an earlier run
 				    * is not over */
 	BLX__UNIT_IS_RESTART_WAIT, /* crashed, and systemd waits for RestartSec= */
 	BLX__UNIT_IS_RESTART_LOST, /* systemd has dropped that restart, as a dependency has failed
 				    */
+	BLX__UNIT_IS_HUNG,         /* shared, and the stop before its restart has lasted for twice
+				    * the stop timeout and 5 s */
 	BLX__UNIT_IS_AT_GATE,      /* an exclusive unit of another host is started here */
 	BLX__UNIT_IS_CHANGING,     /* it starts or stops, and not by a call of the host */
 	BLX__UNIT_PHASE_COUNT
@@ -103,6 +108,12 @@ enum blx__condition {
 			    * a start. The copy of a VM also needs a valid lease */
 	BLX__IF_DELIVERED, /* the host has the delivered program, or the service has none */
 	BLX__IF_MAY_STOP,  /* the last stop has ended 0.5 s ago, and the allow list has the unit */
+	BLX__IF_UPGRADED,  /* no upgrade has stopped the unit, or the package manager has finished,
+			    * or 30 min have passed, or an operator asks for a restart */
+	BLX__IF_IN_TURN,   /* the services that have it in "after", and that leave this host too,
+			    * have stopped or exceeded their timeouts */
+	BLX__IF_EXTENDED,  /* the stop timeout was not raised since the start, or the host has tried
+			    * to give systemd the new one */
 	BLX__IF_NOTED,     /* no restart is due, or the record has the process that it
 			    * replaces. The host writes that first, so that a restarted
 			    * member does not repeat the restart */
@@ -126,11 +137,12 @@ enum blx__action {
 	BLX__DO_BIND,           /* bind the running unit to the guard, and add its address */
 	BLX__DO_RESTART,        /* restart the unit; boot a VM whose guest does not run */
 	BLX__DO_STOP,           /* stop the unit; kill it if the last stop has failed */
+	BLX__DO_KILL,           /* kill the processes of the unit; its restart goes on */
 	BLX__DO_REPORT_RUNNING, /* report Running, which also answers a restart */
 	BLX__DO_REPORT_STOPPED, /* report Stopped */
 	BLX__DO_REPORT_END,     /* report Stopped or Failed with the cause. It counts as a failure
-				 * unless a lost lease, a reboot or a stop in maintenance caused it
-				 */
+				 * unless a lost lease, a reboot, an upgrade or a stop in maintenance
+				 * caused it */
 	BLX__DO_REPORT_ERROR,   /* report Failed, with the error of the start */
 	BLX__DO_REPORT_CRASH,   /* report Failed, and that systemd restarts the unit */
 	BLX__DO_REPORT_CHECK,   /* report Failed, with the cause from the check */

@@ -161,6 +161,7 @@ struct blx__agent {
 	uint64_t published_revision;
 	struct blx__agent_copy *copies;    /* owned; a list, of agent_data_copy.c */
 	struct blx__agent_answer *answers; /* owned; of agent_order.c */
+	struct blx__agent_stops *stops;    /* owned; of agent_stops.c. NULL: not needed yet */
 	/* Owned; for the templates of its services. NULL: none has a range. */
 	struct blx__endpoint_cache *endpoints;
 	char node[BLX_NAME_SIZE];

@@ -108,6 +108,16 @@ struct blx__agent_evidence {
 	uint64_t owed_ns;   /* since when such a report is due, and not stored; 0: none is */
 };
 
+/* What agent_stops.c remembers. */
+struct blx__agent_stop {
+	int64_t run_ms;         /* the stop timeout with which the unit has started; 0: unknown */
+	int64_t template_ms;    /* of a copy that is to stop: that of its deployment; 0: not read */
+	uint64_t queued_ns;     /* when it last waited for a dependent */
+	bool awaits_dependents; /* these two as in the view */
+	bool awaits_timeout;
+	uint8_t visit; /* of the search for dependencies */
+};
+
 /* A service and its unit. */
 struct blx__agent_entry {
 	struct blx__list link;
@@ -148,6 +158,7 @@ struct blx__agent_entry {
 	struct blx__agent_outcome outcome;
 	struct blx__agent_delivery delivery;
 	struct blx__agent_user user;
+	struct blx__agent_stop next_stop;
 
 	struct blx__unit_watch watch;
 	char *parts_strings; /* owned; watch.parts borrows them */
@@ -595,6 +606,11 @@ void blx__agent_check_end(struct blx__agent_entry *entry);
 void blx__agent_checks_end(struct blx__agent *agent);
 
 /* ---- agent_order.c ---- */
+
+/* Returns the names in the service's "after", and sets their number. They are borrowed until the
+ * record changes. NULL: it has changed, or out of memory. */
+const char (*blx__agent_after_names(struct blx__agent_entry *entry, const struct blx__tree *tree,
+	size_t *ret_count))[BLX_NAME_SIZE];
 
 /* Replaces a start by a report, while one of the service's "after" is not ready. */
 void blx__agent_keep_order(

@@ -45,6 +45,7 @@ struct blx__shutdown_probe {
 	bool is_answered;    /* since the watch began, if only by the loss of the manager */
 	bool is_down;        /* inactive and without a job, by the last answer */
 	bool was_up;         /* by any answer */
+	bool restarts;       /* by any answer: BLX__SUB_RESTARTS */
 };
 
 struct blx__shutdown {
@@ -54,6 +55,7 @@ struct blx__shutdown {
 	uint64_t vote_due_ns; /* until then the workloads of other members count as needing this
 				 vote */
 	struct blx__shutdown_probe target;
+	struct blx__shutdown_probe member; /* watched only while the member stops */
 	struct blx__shutdown_probe users[BLX__SHUTDOWN_USERS_MAX];
 	size_t users_count;
 	bool is_waiting;       /* the loop has seen that the member is to stop */
@@ -74,6 +76,7 @@ struct blx__shutdown_view {
 	bool is_removed;
 	uint64_t announced_at; /* revision of the node's record if it says shutting_down; else 0 */
 	uint64_t election_ns;
+	uint64_t lease_ns;      /* the length of the last lease; 0: none */
 	struct blx__boot *boot; /* borrowed, like the next; NULL: the node's record names another */
 	struct blx__post *wake; /* leads to the next step */
 };
@@ -88,6 +91,12 @@ static inline uint64_t blx__shutdown_limit_ns(int64_t stop_ms)
 {
 	return 2 * (uint64_t)stop_ms * BLX__NS_PER_MS + BLX__SHUTDOWN_SLACK_NS;
 }
+
+/* The lease that a member takes before a restart, if its usual one is shorter. */
+#define BLX__RESTART_LEASE_NS (10 * BLX__NS_PER_S)
+
+/* Returns whether the member needs that lease. */
+bool blx__shutdown_awaits_restart(const struct blx__shutdown *shutdown);
 
 /* Returns whether blx__shutdown_step() must be called. */
 bool blx__shutdown_is_asked(const struct blx__shutdown *shutdown);

@@ -67,7 +67,8 @@ struct blx__scene_service {
 	int32_t grace_ms;          /* of its check; 0: it has none */
 	int64_t priority;
 	int64_t stop_agreed;
-	int64_t fence_ms; /* service/fence_time.h; at most stop_agreed */
+	int64_t fence_ms;    /* service/fence_time.h; at most stop_agreed */
+	uint64_t after_mask; /* a filter for the names in its "after" (decide/stop_order.h) */
 	size_t left_count;
 	int64_t cpu;
 	int64_t memory;
