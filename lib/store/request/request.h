@@ -41,8 +41,8 @@ struct blx__request;
 /* Applies if the asker sets no timeout. */
 #define BLX__REQUEST_TIMEOUT_MS 5000
 
-/* In the place of an operation: the request only waits for its after_ms, which is not 0, and then
- * succeeds. Unlike a timer, any thread can start it, and it ends when the desk closes. */
+/* In the place of an operation: the request only waits for its after_ms, and then succeeds.
+ * Unlike a timer, any thread can start it, and it ends when the desk closes. */
 #define BLX__REQUEST_PAUSE 0
 
 typedef void (*blx__request_cb)(struct blx__request *request, const struct blx__response *response);
