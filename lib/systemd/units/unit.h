@@ -118,8 +118,10 @@ struct blx__unit_setup {
 #define BLX__SUB_HANGS "hangs"
 
 /* The member's own unit, and the sub-state that a probe of it gets while a restart stops it. */
-#define BLX__MEMBER_UNIT  "blixard.service"
-#define BLX__SUB_RESTARTS "restarts"
+#define BLX__MEMBER_UNIT    "blixard.service"
+#define BLX__SUB_RESTARTS   "restarts"
+
+#define BLX__INVOCATION_MIN (UINT32_C(1) << 31)
 
 /* What the host knows about a unit's run beside its status. All zero: nothing. */
 struct blx__unit_run_facts {

@@ -19,6 +19,9 @@
 /* The text beside BLX_REASON_MANAGER_SILENT. */
 #define BLX__AGENT_SILENT "its service manager does not answer"
 
+/* The detail beside Stopped while a package is upgraded. */
+#define BLX__AGENT_UPGRADING "was stopped for a package upgrade, and starts when that has finished"
+
 /* Where a service that runs does not answer: the fields of the same names in its record. */
 struct blx__reach {
 	bool loopback_only;

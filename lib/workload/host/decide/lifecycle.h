@@ -92,6 +92,7 @@ struct blx__lifecycle {
 	uint64_t retry_ns;       /* the earliest next start */
 	uint64_t stop_again_ns;  /* the earliest next stop */
 	uint64_t lapse_until_ns; /* until then the guard may stop the unit, for an expired lease */
+	uint64_t started_ns;     /* its last start of a new run was sent or answered; 0: it binds */
 	uint64_t upgrade_ns;     /* the host noticed BLX__END_UPGRADE */
 	uint64_t early_until_ns; /* until then a replaced program means that the start came early */
 };

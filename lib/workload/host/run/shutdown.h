@@ -76,7 +76,6 @@ struct blx__shutdown_view {
 	bool is_removed;
 	uint64_t announced_at; /* revision of the node's record if it says shutting_down; else 0 */
 	uint64_t election_ns;
-	uint64_t lease_ns;      /* the length of the last lease; 0: none */
 	struct blx__boot *boot; /* borrowed, like the next; NULL: the node's record names another */
 	struct blx__post *wake; /* leads to the next step */
 };
