@@ -262,7 +262,7 @@ typedef void (*blx__units_found)(void *data, const char *manager, const char *un
 
 /* The last line of that text may be a comment that begins like this. It has the public key for each
  * private key of secrets that the host can read, each behind a blank. */
-#define BLX__LIST_KEYS "# keys:"
+#define BLX__RULES_KEYS_LINE "# keys:"
 
 /* The rules of the host's list that are in force. */
 struct blx__list_rules {
