@@ -46,6 +46,6 @@ then the reload of web says it refuses the files within 2 s
 then web has on b the files app.1
 when 5 s pass
 then nothing is written for 30 s
-then web has on b 4 starts 2 updates and 6 refusals
+then web has on b 4 starts 3 updates and 6 refusals
 when an operator deploys app with copies 1
 then the reload of web is sound within 2 s
