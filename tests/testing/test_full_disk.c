@@ -186,6 +186,40 @@ Test(full_disk, a_snapshot_that_a_crash_has_left_makes_way_for_the_next)
 	check_after_another_program(62);
 }
 
+/* With this seed, the puts end before member 2 has checked its disk. Only its log has seen it. */
+Test(full_disk, puts_stop_in_time_when_only_the_log_has_found_the_disk_full)
+{
+	check_after_another_program(12);
+}
+
+
+static void count_snapshot(const char *name, void *count)
+{
+	*(unsigned *)count += strncmp(name, "snapshot-", strlen("snapshot-")) == 0;
+}
+
+static unsigned count_snapshots(uint32_t member)
+{
+	const struct blx__files *files = cluster->lab.members[member - 1].env.env.files;
+	unsigned count = 0;
+
+	OK(files->ops->list(files, "/blixard/snapshots", count_snapshot, &count, &error));
+	return count;
+}
+
+Test(full_disk, a_restart_keeps_the_older_snapshot_on_a_small_disk_with_space)
+{
+	begin(0, 200 << 20);
+	for (unsigned i = 0; i < FIRST_BLOCKS; i++) {
+		OK(rig_put(client, "/other", "x"));
+	}
+	rig_sleep(10000); /* until the next snapshot */
+	cr_assert_eq(count_snapshots(1), 2);
+	OK(blx_testcluster_restart(cluster, 1, &error));
+	rig_sleep(3000);
+	cr_assert_eq(count_snapshots(1), 2);
+}
+
 /* This fault also takes each block that a member frees, so no snapshot can be written. */
 Test(full_disk, deletes_without_any_space_are_refused_and_reads_go_on)
 {

@@ -89,6 +89,8 @@ int blx__disk_plan(struct blx__disk *disk, blx_error *error)
 	disk->base = plan.log_bytes;
 	disk->cap = plan.log_max;
 	disk->free_bytes = plan.free_bytes;
+	disk->budget.capacity =
+		blx__space_capacity(group->info.env->files, group->info.data_dir, plan.free_bytes);
 	POST(disk->base <= disk->cap);
 	if (opts->segment_bytes == 0) {
 		opts->segment_bytes = plan.segment_bytes;
@@ -225,7 +227,7 @@ void blx__disk_snapshot_failed(struct blx__disk *disk, const blx_error *why)
 		"%s: no space for a snapshot: %s; %llu bytes were free; free some space; the "
 		"member then tries again",
 		disk->group->info.identity->name, why->message,
-		(unsigned long long)disk->free_bytes);
+		(unsigned long long)shared(disk)->free_bytes);
 }
 
 static unsigned usual_trailing(const struct blx__disk *disk, uint64_t entries)
@@ -507,7 +509,7 @@ void blx__disk_install_ended(struct blx__disk *disk, const blx_error *why)
 		(void)blx__error_set(&disk->why, BLX_ENOSPC,
 			"the disk is full: no space for the leader's snapshot: %.400s; %llu bytes "
 			"are free; free some space, and the member will install it",
-			why->message, (unsigned long long)disk->free_bytes);
+			why->message, (unsigned long long)shared(disk)->free_bytes);
 	}
 	blx__disk_poll(disk);
 }

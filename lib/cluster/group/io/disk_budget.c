@@ -67,23 +67,47 @@ static void count_sessions(struct blx__group *group)
 	group->disk.share.sessions = stats.sessions;
 }
 
+/* A group with a snapshot joins when it is restored. So the first check of the disk after a start
+ * keeps the reserve that all groups need. */
+static void update_share(struct blx__group *group)
+{
+	struct blx__budget_share *share = &group->disk.share;
+
+	if (blx__list_empty(&share->link)) {
+		blx__list_push_back(&budget_of(group)->shares, &share->link);
+	}
+	share->state.content = content_of(group);
+}
+
+/* The log measures the free space whenever it needs a segment. The member's own measurement may
+ * wait behind the snapshots of all groups, so the known files stand in for it. */
+static void follow_log(struct blx__group *system)
+{
+	struct blx__budget *budget = budget_of(system);
+	struct blx__wal_stats log = log_of(system);
+
+	if (log.free_bytes >= blx__budget_plenty(system)) {
+		budget->capacity = 0;
+	} else if (budget->capacity == 0) {
+		budget->capacity = log.free_bytes + log.disk_bytes + system->disk.reserve_bytes +
+				   budget->need.files;
+	}
+}
+
 void blx__budget_count(struct blx__group *group)
 {
 	struct blx__budget *budget = budget_of(group);
 	struct blx__wal_stats log = log_of(group);
 	struct blx__list *link;
 
-	group->disk.share.state.content = content_of(group);
+	update_share(group);
 	budget->need = (struct blx__space_need){0};
 	blx__list_foreach (link, &budget->shares) {
 		blx__space_need_add(&budget->need, &disk_of(link)->share.state);
 	}
+	follow_log(blx__group_system(group));
 	if (budget->capacity == 0) {
-		const struct blx__group *system = blx__group_system(group);
-		uint64_t plenty = blx__budget_plenty(system);
-
-		/* Just after a start, a nearly full disk is not measured yet. */
-		budget->is_tight = system->disk.free_bytes < plenty && log.free_bytes < plenty;
+		budget->is_tight = false;
 		budget->is_short = false;
 		return;
 	}
@@ -106,21 +130,10 @@ static uint64_t log_capacity(const struct blx__group *system)
 
 void blx__budget_tick(struct blx__group *group)
 {
-	struct blx__budget_share *share = &group->disk.share;
-
-	if (blx__list_empty(&share->link)) {
-		blx__list_push_back(&budget_of(group)->shares, &share->link);
-	}
 	count_sessions(group);
 	if (group->info.system != NULL) {
-		share->state.content = content_of(group);
+		update_share(group);
 		return;
-	}
-	/* A log that lacks space measures the disk by itself. The member's next measurement may
-	 * wait behind the snapshots of all groups. */
-	if (budget_of(group)->capacity != 0 &&
-		log_of(group).free_bytes >= blx__budget_plenty(group)) {
-		budget_of(group)->capacity = 0;
 	}
 	blx__budget_count(group);
 	blx__wal_set_capacity(group->info.wal, log_capacity(group));
