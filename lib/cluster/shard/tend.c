@@ -325,13 +325,15 @@ static bool may_follow_map(const struct blx__replica *replica)
 	       shards->map->version >= blx__group_inside(replica->group).holdings->map_floor;
 }
 
-/* Then only a full member can commit the deletes that free space (blx__disk_give_way()), so the map
- * must not move leadership. */
-static bool is_majority_full(struct blx__group *group)
+/* Moves leadership for the planner, unless the disks of a majority are full. Then only a full
+ * member may be able to commit the deletes that free space (blx__disk_give_way()). The planner
+ * cannot say that, because full members store no further map. */
+static bool transfer_for_planner(struct blx__replica *replica, uint64_t id)
 {
 	char names[256];
 
-	return blx__disk_majority_is_full(group, names, sizeof names);
+	return id != 0 && !blx__disk_majority_is_full(replica->group, names, sizeof names) &&
+	       transfer(replica, id);
 }
 
 /* The planner takes leadership from a full member. But that member's replica of group 0 is stalled,
@@ -341,16 +343,13 @@ static bool give_way_if_full(struct blx__replica *replica)
 	const struct blx__shards *shards = replica->shards;
 	struct blx__group *group = replica->group;
 	uint64_t own = blx__group_own_id(group);
-	uint64_t id;
 
 	if (!blx__disk_is_full(group, own) ||
 		(blx__shards_map_is_current(shards) &&
-			shards->map->groups[replica->number].leader == own) ||
-		is_majority_full(group)) {
+			shards->map->groups[replica->number].leader == own)) {
 		return false;
 	}
-	id = blx__changes_best_voter(group, blx__disk_is_full);
-	return id != 0 && transfer(replica, id);
+	return transfer_for_planner(replica, blx__changes_best_voter(group, blx__disk_is_full));
 }
 
 void blx__tend_tick(struct blx__replica *replica)
@@ -379,8 +378,8 @@ void blx__tend_tick(struct blx__replica *replica)
 	leader = blx__group_member(group, planned->leader);
 	if (leader != NULL && leader->id != blx__group_own_id(group) &&
 		leader->role == BLX__VOTER && keeps_up(replica, leader->id) &&
-		!blx__disk_is_full(group, leader->id) && !is_majority_full(group) &&
-		transfer(replica, leader->id)) {
+		!blx__disk_is_full(group, leader->id) &&
+		transfer_for_planner(replica, leader->id)) {
 		return;
 	}
 	if (blx__shard_map_has_services(replica->shards->map, replica->number)) {
