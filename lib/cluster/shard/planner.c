@@ -148,6 +148,25 @@ static struct blx__holder_facts facts_of(
 	return facts;
 }
 
+/* One voter has to stay. If all are leaving, that is the leader, which then takes over the groups
+ * of demoted members. These could not schedule their services. */
+static void keep_one_holder(const struct blx__shards *shards, struct blx__planner_facts *all)
+{
+	struct blx__holder_facts *leader = NULL;
+
+	for (unsigned i = 0; i < all->facts.groups.members_count; i++) {
+		if (all->members[i].may_hold) {
+			return;
+		}
+		if (all->members[i].id == blx__group_leader(shards->system)) {
+			leader = &all->members[i];
+		}
+	}
+	if (leader != NULL) {
+		leader->may_hold = !leader->is_demoted;
+	}
+}
+
 struct blx__planner_facts *blx__planner_facts(struct blx__shards *shards)
 {
 	struct blx__machine_inside inside = blx__group_inside(shards->system);
@@ -179,6 +198,7 @@ struct blx__planner_facts *blx__planner_facts(struct blx__shards *shards)
 	for (i = 0; i < members->count; i++) {
 		all->members[i] = facts_of(shards, &members->list[i]);
 	}
+	keep_one_holder(shards, all);
 	if (rv != 0 || read_zones(shards, members, all) != 0) {
 		blx__free(all);
 		return NULL;
