@@ -361,7 +361,9 @@ static void on_tick(struct blx__timer *timer)
 		}
 	}
 	blx__node_note_lack(node);
-	if (!node->has_scheduler) {
+	if (node->has_scheduler) {
+		blx__scheduling_check_lag(&node->scheduling, &node->shards);
+	} else {
 		blx__scheduling_tick(&node->scheduling, &node->shards);
 	}
 	if (blx__group_info(node->group)->lost_key) {

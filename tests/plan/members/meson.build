@@ -6,7 +6,7 @@ plan_members = executable('plan-members', files('host.c', 'story.c', '../period.
     ['-Wl,--wrap=blx__service_add,--wrap=blx__suspended_ns,--wrap=blx__io_on_frame',
       '-Wl,--wrap=blx__format'])
 foreach name : ['clone', 'clone-in-shutdown', 'clone-of-shutdown', 'clone-sharded', 'clone-version-5',
-    'crash-reboot', 'eviction-ends', 'hidden-boot-id', 'lagging-host', 'reboot', 'reboot-of-all', 'rise-to-boots',
+    'crash-reboot', 'eviction-ends', 'hidden-boot-id', 'lagging-host', 'lagging-leader', 'reboot', 'reboot-of-all', 'rise-to-boots',
     'shorter-lease-lapse', 'shorter-lease-restart', 'shutdown-after-start', 'stop-of-member',
     'suspension', 'old-heartbeats', 'outdated-group', 'ready-over-elections', 'silent-manager',
     'suspended-group', 'suspended-reader', 'old-first-heartbeat', 'cut-from-group',

@@ -8,6 +8,7 @@
 #include "../period.h"
 #include "client/kit/status.h"
 #include "cluster/group/version.h"
+#include "cluster/member/impl.h"
 #include "cluster/member/module.h"
 #include "host.h"
 #include "ops/base/verdicts.h"
@@ -118,6 +119,11 @@ static bool has_process_on(char **args)
 	return host_has_process(host_of(args[0]));
 }
 
+static bool leads(char **args)
+{
+	return blx__group_is_leader(host_of(args[0])->member->node->group);
+}
+
 static bool runs_nowhere(char **args)
 {
 	return count_processes() == 0;
@@ -211,6 +217,7 @@ static const struct {
 	{"web has its first process", has_started_once},
 	{"the member of * has ended", has_ended_member},
 	{"the cluster version is *", has_version},
+	{"* leads", leads},
 };
 
 static void await(bool (*is_so)(char **args), char **args, struct period period)
