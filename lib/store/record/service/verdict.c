@@ -263,8 +263,15 @@ struct blx__node_facts blx__node_facts_of(const struct blx__host *node)
 /* The node's record was found by its name, so only the members can differ. */
 static bool is_replaced(struct blx__service_facts service, struct blx__node_facts node)
 {
-	return node.condition >= BLX__NODE_SOUND &&
+	return node.condition >= BLX__NODE_SOUND && node.member != 0 &&
 	       !blx__host_is((struct blx__host_id){"", node.member}, "", service.member);
+}
+
+/* A client may replace the record of a node that runs only shared services. Until the member has
+ * written it again, it proves as little as a missing one. */
+static bool is_unclaimed(struct blx__service_facts service, struct blx__node_facts node)
+{
+	return node.condition >= BLX__NODE_SOUND && node.member == 0 && service.member != 0;
 }
 
 /* The last report says that the service is ready. Returns what speaks against that. */
@@ -276,7 +283,7 @@ static enum blx__verdict_cause cause_of_reported(
 	if (service.needs_lease && (has_expired || is_fenced)) {
 		return BLX__BECAUSE_LEASE_EXPIRED;
 	}
-	if (is_fenced && service.cause == BLX__BECAUSE_READY) {
+	if ((is_fenced && service.cause == BLX__BECAUSE_READY) || is_unclaimed(service, node)) {
 		return BLX__BECAUSE_NODE_DOUBTED;
 	}
 	return node.condition == BLX__NODE_SOUND || node.condition == BLX__NODE_IGNORED
@@ -379,6 +386,7 @@ static void append_node(char to[BLX_CAUSE_SIZE], enum blx__verdict_cause cause,
 {
 	static const char missing[] = "has no record in this replica";
 	static const char replaced[] = "now belongs to another member";
+	static const char unclaimed[] = "has a record that its member has not written";
 	static const char fenced[] = "was fenced, and has not got the service's address back";
 	struct blx__node_facts facts = blx__node_facts_of(node);
 
@@ -390,6 +398,8 @@ static void append_node(char to[BLX_CAUSE_SIZE], enum blx__verdict_cause cause,
 	} else if (facts.condition > BLX__NODE_SOUND) {
 		append_trouble(
 			to, cause == BLX__BECAUSE_LEASE_EXPIRED ? "; that node " : " ", node);
+	} else if (cause == BLX__BECAUSE_NODE_DOUBTED && is_unclaimed(service, facts)) {
+		append(to, " ", unclaimed, strlen(unclaimed));
 	} else if (cause == BLX__BECAUSE_NODE_DOUBTED) {
 		append(to, " ", fenced, strlen(fenced));
 	}

@@ -37,6 +37,8 @@ static const struct {
 	{"{" RUNS "," BY_7 "}", "{'member':7}", 0, BLX_VERDICT_READY, ""},
 	{"{" RUNS "," BY_7 "}", "{'member':8}", 0, BLX_VERDICT_DOWN,
 		"its node n1 now belongs to another member"},
+	{"{" RUNS "," BY_7 "}", "{}", 0, BLX_VERDICT_UNCONFIRMED,
+		"its node n1 has a record that its member has not written"},
 	{"{" RUNS ",'lease_epoch':2}", "{'lease_epoch':2}", 0, BLX_VERDICT_READY, ""},
 	{"{" RUNS ",'lease_epoch':1}", "{'lease_epoch':2}", 0, BLX_VERDICT_DOWN, NO_LEASE},
 	{"{" RUNS ",'shared':true}", "{'lease_epoch':2}", 0, BLX_VERDICT_READY, ""},
