@@ -509,6 +509,9 @@ static enum sim_excuse judge_unready(struct sim_availability *judge, const struc
 	since_ns = is_brief ? instance->ready_ns : since_ns;
 	sim_restart_merge(&instance->unreported,
 		sim_shard_examine(&judge->conditions, claim->name, claim->host).steps);
+	if (claim->node != NULL && claim->node->member == 0) { /* an operator has replaced it */
+		sim_restart_at(&instance->unreported, now_of(judge), SIM_EXCUSE_DRAIN);
+	}
 	if (outlasts_longer_lease(claim->host)) {
 		sim_restart_at(&judge->unrenewed[host], now_of(judge), SIM_EXCUSE_SUSPENSION);
 	}
