@@ -58,6 +58,11 @@ struct sim_quorum {
 	struct sim_member *leader;
 	struct sim_restart since; /* of that leader with its term, configuration and majority */
 	uint64_t possible_ns;     /* when a majority last may have reached a leader */
+	/* Borrowed: the leader at the last update, even if it was paused or stopping. NULL: none.
+	 */
+	const struct sim_member *last_leader;
+	unsigned last_voters; /* a bit for the host of each of its voters */
+	unsigned last_count;  /* of its voters, with or without a host */
 	uint64_t term;
 	uint64_t conf_index;
 	uint64_t last_index;

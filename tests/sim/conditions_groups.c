@@ -109,6 +109,64 @@ static void note_leader(
 	quorum->conf_index = conf_index;
 }
 
+/* A leader that wakes between two updates may confirm a read with its majority, and then step down
+ * or stop before the next update. */
+static bool may_have_led(const struct sim_conditions *conditions, const struct sim_quorum *quorum)
+{
+	const struct sim_member *leader = quorum->last_leader;
+	unsigned heard = 0;
+
+	if (leader == NULL || leader->env.paused_until_ns >= now_of(conditions)) {
+		return false;
+	}
+	for (unsigned i = 0; i < conditions->cluster->count; i++) {
+		heard += (quorum->last_voters >> i & 1) != 0 &&
+			 (i == leader->number ||
+				 sim_links_examine(conditions, i, leader->number).is !=
+					 SIM_HOST_SILENT);
+	}
+	return 2 * heard > quorum->last_count;
+}
+
+static void note_voters(
+	const struct sim_cluster *cluster, struct sim_quorum *quorum, struct blx__group *led)
+{
+	quorum->last_count = blx__members_voters(blx__group_members(led));
+	quorum->last_voters = 0;
+	for (unsigned i = 0; i < cluster->count; i++) {
+		const struct blx__node *node = cluster->members[i].node;
+		const struct blx__member *listed =
+			node != NULL ? blx__group_member(led, node->identity.id) : NULL;
+
+		quorum->last_voters |= (unsigned)(listed != NULL && listed->role == BLX__VOTER)
+				       << i;
+	}
+}
+
+static void note_last_leader(struct sim_conditions *conditions, unsigned group)
+{
+	struct sim_quorum *quorum = &conditions->groups[group];
+	uint64_t term = 0;
+
+	quorum->last_leader = NULL;
+	for (unsigned i = 0; i < conditions->cluster->count; i++) {
+		const struct sim_member *host = &conditions->cluster->members[i];
+		bool runs = sim_member_is_up(host) ||
+			    (host->state == SIM_MEMBER_STOPPING && host->node != NULL);
+		const struct blx__replica *replica =
+			runs && !host->ghost ? blx__shards_replica(&host->node->shards, group)
+					     : NULL;
+
+		if (replica != NULL && blx__group_is_running(replica->group) &&
+			blx__group_is_leader(replica->group) &&
+			blx__group_term(replica->group) > term) {
+			term = blx__group_term(replica->group);
+			quorum->last_leader = host;
+			note_voters(conditions->cluster, quorum, replica->group);
+		}
+	}
+}
+
 static void quorum_update(struct sim_conditions *conditions, unsigned group)
 {
 	struct sim_cluster *cluster = conditions->cluster;
@@ -125,9 +183,11 @@ static void quorum_update(struct sim_conditions *conditions, unsigned group)
 		own = conditions->hosts[leader->number].process;
 	}
 	if ((own.is != SIM_HOST_SILENT && 2 * votes.heard > votes.all) ||
+		may_have_led(conditions, quorum) ||
 		quorum->last_index != cluster->checks.logs[group].last_index) {
 		quorum->possible_ns = now_of(conditions);
 	}
+	note_last_leader(conditions, group);
 	/* A leader may come and go between two updates. */
 	if (cluster->checks.logs[group].elected_ns > quorum->possible_ns) {
 		quorum->possible_ns = cluster->checks.logs[group].elected_ns;
