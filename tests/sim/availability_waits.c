@@ -10,6 +10,7 @@
 #include "meddler.h"
 #include "store/record/service/health_check.h"
 #include "store/record/service/ready.h"
+#include "store/record/service/on_node.h"
 #include "store/record/service/verdict.h"
 #include "store/record/service/waiver.h"
 
@@ -111,14 +112,24 @@ static bool awaits_dependency(const struct sim_availability *judge, const struct
 		       blx__service_verdict(&first, &node, 0, NULL) != BLX_VERDICT_READY);
 }
 
-static bool shares_address(const struct sim_availability *judge, const struct sim_claim *claim)
+/* Two groups can each accept a service with one floating address. One of them must get it, and the
+ * other must be refused a place. */
+static bool awaits_address(const struct sim_availability *judge, const struct sim_claim *claim)
 {
-	const char *address = claim->service->address;
+	static struct blx__service holder;
+	const struct blx__service *service = claim->service;
 
-	for (unsigned i = 0; address[0] != '\0' && i < SIM_UNITS; i++) {
+	if (!judge->cluster->plan->has_sharded_services || service->address[0] == '\0' ||
+		service->reason != BLX_REASON_NO_PLACE || !blx__service_has_ended(service)) {
+		return false;
+	}
+	for (unsigned i = 0; i < SIM_UNITS; i++) {
 		if (i != claim->unit && judge->has_record[i] &&
-			strcmp(judge->addresses[i], address) == 0) {
-			return judge->cluster->plan->has_sharded_services;
+			strcmp(judge->addresses[i], service->address) == 0 &&
+			sim_availability_read(
+				judge, BLX_RECORD_SERVICE, judge->partners[i].name, &holder) &&
+			!blx__service_has_ended(&holder)) {
+			return true;
 		}
 	}
 	return false;
@@ -172,9 +183,7 @@ enum sim_excuse sim_excuse_wait(const struct sim_availability *judge, const stru
 		(service->failures_max == 0 || !blx__check_has_probe(&service->check))) {
 		return SIM_EXCUSE_NO_CHECK;
 	}
-	if (shares_address(judge, claim)) {
-		return SIM_EXCUSE_SHARED_ADDRESS;
-	}
-	return awaits_dependency(judge, claim) ? SIM_EXCUSE_DEPENDENCY
-					       : sim_excuse_placement(judge, claim);
+	return awaits_dependency(judge, claim) || awaits_address(judge, claim)
+		       ? SIM_EXCUSE_DEPENDENCY
+		       : sim_excuse_placement(judge, claim);
 }

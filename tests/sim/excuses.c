@@ -107,7 +107,7 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 	[SIM_EXCUSE_MIGRATION] = {"migration", T | R | H, "operate/services.md#migration", FAULT,
 		180, "the service migrates"},
 	[SIM_EXCUSE_DEPENDENCY] = {"dependency", R, "operate/checks.md#start-order", SETUP, 0,
-		"the service waits for another service, which is judged itself"},
+		"the service waits for another service or for its address. That one is judged"},
 	[SIM_EXCUSE_GATE] = {"gate", R, "operate/services.md#the-first-start", SETUP, 0,
 		"a first start waits for the gate of a host that is not sound"},
 	[SIM_EXCUSE_DATA] = {"data", R, "operate/data.md#the-check", SETUP, 0,
@@ -129,10 +129,6 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 		FAULT, 180,
 		"a running service has joined the colocation, so its services may be apart"},
 
-	[SIM_EXCUSE_SHARED_ADDRESS] = {"shared-address", R,
-		"design/shards.md#what-sharded-services-change", SETUP, 0,
-		"two sharded services have the same floating address",
-		"two groups can each accept a service with one address, and one never starts"},
 	/* Of the judges of copies and of data. scenarios.h counts each case. */
 	[SIM_EXCUSE_UNKNOWN_COPY] = {"unknown-copy", 0, "operate/recovery.md#restore", SETUP, 10,
 		"a host that has joined after the backup, and has no lease of the restored "
