@@ -29,7 +29,7 @@ foreach name : [
     'gate-timeout', 'job-late-start',
     'pinned-down', 'ports', 'ports-colocation', 'ports-copies', 'ports-floating', 'ports-shared',
     'job-args', 'job-retries', 'job-retries-lost',
-    'ports-auto', 'ports-auto-copies', 'ports-auto-returns',
+    'ports-auto', 'ports-auto-by-hand', 'ports-auto-copies', 'ports-auto-returns',
     'check', 'check-migration', 'check-restart', 'order',
     'colocation', 'colocation-failover', 'colocation-leave', 'colocation-migration',
     'colocation-join', 'colocation-reassign', 'colocation-rollback',

@@ -140,6 +140,25 @@ static bool is_spoken_for(const struct blx__agent_entry *entry, uint16_t number)
 	return false;
 }
 
+/* Returns whether the record has brought a number from another host that a unit has here. */
+static bool brings_taken_number(
+	const struct blx__agent_entry *entry, const struct blx__service *service)
+{
+	const struct blx__list *entries = &entry->agent->entries;
+
+	for (const struct blx__list *at = entries->next; at != entries; at = at->next) {
+		const struct blx__agent_entry *other = entry_of(at);
+
+		for (size_t i = 0; other != entry && i < service->assigned_ports_count; i++) {
+			if (other->assigned.is_exclusive &&
+				has_number(&other->assigned, service->assigned_ports[i].number)) {
+				return true;
+			}
+		}
+	}
+	return false;
+}
+
 /* ---- choosing ------------------------------------------------------------------- */
 
 static bool is_bound(const struct blx__agent *agent, uint16_t number)
@@ -242,7 +261,8 @@ static bool makes_process(
 	const struct blx__agent_entry *entry, const struct blx__service *service, int verb)
 {
 	return verb == BLX_UNIT_RESTART || !blx__unit_is_up(&entry->status) ||
-	       (service->assigned_ports_count == 0 && !blx__service_is_restart_pending(service));
+	       (service->assigned_ports_count == 0 && !blx__service_is_restart_pending(service)) ||
+	       brings_taken_number(entry, service);
 }
 
 void blx__agent_assign_step(
