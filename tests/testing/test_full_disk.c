@@ -192,6 +192,12 @@ Test(full_disk, puts_stop_in_time_when_only_the_log_has_found_the_disk_full)
 	check_after_another_program(12);
 }
 
+/* With this seed, a follower's last segment fills with deletes while group 0 holds the older one.
+ */
+Test(full_disk, deletes_leave_a_place_for_the_entry_that_triggers_a_snapshot)
+{
+	check_after_another_program(17);
+}
 
 static void count_snapshot(const char *name, void *count)
 {

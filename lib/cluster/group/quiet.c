@@ -84,5 +84,6 @@ bool blx__quiet_wants_entry(struct blx__group *group, bool may_write)
 		return false;
 	}
 	group->snapshot_wanted = true;
+	blx__raft_set_snapshot_due(group->info.raft, true); /* the entry may be a new leader's */
 	return true;
 }

@@ -35,6 +35,9 @@
 /* A member that has no space for an entry of this size is full. */
 #define SMALL_ENTRY 1024
 
+/* This part of the last segment's reserve is for the entries that trigger snapshots. */
+#define TRIGGER_PART 4
+
 /* While a snapshot is being written the log may take this many times its limit. */
 #define LATE_TIMES 2
 
@@ -461,11 +464,27 @@ static bool snapshot_is_late(struct blx__disk *disk)
 	return late;
 }
 
+/* A group needs an entry for the snapshot that releases its old segment. A follower gets the
+ * deletes of the other groups while a majority stores them, so these must leave a place for that
+ * entry. */
+static size_t kept_for_snapshots(const struct blx__disk *disk, enum blx__wal_tier tier)
+{
+	const struct blx__group *group = disk->group;
+
+	if (tier != BLX__WAL_TIER_FREES || shared(disk)->shared_bytes == 0 ||
+		blx__wal_space(group->info.wal, NULL) == 0 ||
+		(blx__disk_snapshot_urgent(disk) && blx__io_idle(group->io))) {
+		return 0;
+	}
+	return (size_t)blx__wal_reserve(group->info.wal) / TRIGGER_PART;
+}
+
 int blx__disk_admit(struct blx__disk *disk, size_t n, size_t bytes, enum blx__wal_tier tier)
 {
 	unsigned queued_n = 0;
 	size_t queued = blx__guard_queued(disk->group->guard, &queued_n);
-	int rv = blx__wal_admit(disk->group->info.wal, n + queued_n, bytes + queued, tier);
+	int rv = blx__wal_admit(disk->group->info.wal, n + queued_n,
+		bytes + queued + kept_for_snapshots(disk, tier), tier);
 
 	if (rv == BLX_ENOSPC && tier == BLX__WAL_TIER_ALL) {
 		disk->denied = bytes;
