@@ -20,7 +20,10 @@ if get_option('b_sanitize') == 'none'
     args: [meson.project_source_root(), 'modules', cc.cmd_array()], suite: ['consumer', 'all'],
     timeout: 600)
   raft_archive = meson.project_source_root() / 'build-tools/raft/raft_0.22.1.orig.tar.gz'
-  if import('fs').is_file(raft_archive) # from "scripts/deps all"
+  has_raft_archive = import('fs').is_file(raft_archive) # from "scripts/deps all"
+  test('consumer-wraps', find_program('wraps.py'),
+    args: [meson.project_source_root(), has_raft_archive ? raft_archive : []], suite: 'consumer')
+  if has_raft_archive
     test('consumer-raft-fallback', find_program('raft_fallback.sh'),
       args: [meson.project_source_root(), raft_archive], suite: ['consumer', 'all'], timeout: 1800)
   endif
