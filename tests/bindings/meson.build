@@ -31,6 +31,10 @@ library_dir = meson.project_build_root() / 'lib'
 with_member = find_program('with_member.sh')
 command_and_client = [blixard_exe, link_blixard_client]
 
+test('bindings-python-owners', with_member,
+  args: [blixard_exe, link_blixard, python3.full_path(), files('test_python_owners.py'), python_wheel],
+  suite: 'bindings', timeout: 300)
+
 foreach language : ['python', 'node', 'rust', 'go', 'lua']
   test('bindings-installed-' + language, with_member,
     args: [command_and_client, python3.full_path(), files('installed.py'), language, meson.project_build_root()],

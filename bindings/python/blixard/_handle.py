@@ -19,6 +19,8 @@ from .errors import Closed, Forked, Invalid, Outcome
 _changed = threading.Condition()  # guards the fields of all handles
 _roots: dict["Handle", None] = {}  # those without a parent, in the order of their creation
 _of_thread = threading.local()  # virtual: the VirtualTime in which it lives; callbacks: their depth
+_exiting: list[int] = []  # the thread that ends the interpreter, once it has begun to
+after_exit: set[Callable[[], None]] = set()  # run when the exit has closed all handles
 
 
 @dataclass(frozen=True, eq=False)
@@ -77,6 +79,10 @@ class Handle:
         self._siblings = parent._children if parent else _roots
         with _changed:
             self._siblings[self] = None
+            is_late = parent is None and _exiting not in ([], [threading.get_ident()])
+        if is_late:  # a daemon thread, whose handle nobody would close
+            self.close()
+            raise Closed(ffi.BLX_ECANCELED, f"the {what} is closed, because the interpreter ends")
 
     @property
     def is_inherited(self) -> bool:
@@ -182,9 +188,14 @@ def _after_fork() -> None:
 
 def _close_all() -> None:
     """A thread of the library must not call into an interpreter that is ending."""
+    with _changed:
+        _exiting.append(threading.get_ident())
+        roots = list(_roots)
     with contextlib.ExitStack() as stack:
-        for handle in list(_roots):
+        for handle in roots:
             stack.callback(handle.close)
+    for finish in after_exit:
+        finish()
 
 
 os.register_at_fork(after_in_child=_after_fork)

@@ -11,6 +11,7 @@ from typing import Any, Generic, TypeVar
 
 from . import ffi
 from ._handle import Handle
+from ._interpreter import check_callbacks
 from .errors import Outcome, checked, error_of
 from .ffi import lib
 
@@ -33,6 +34,7 @@ class Pending(Generic[T]):
 
     def start(self, function: Any, *arguments: Any) -> "Pending[T]":
         """The caller holds the client. arguments end with the callback."""
+        check_callbacks(Outcome.NOT_APPLIED)
         number = next(_numbers)
         _pending[number] = self
         try:

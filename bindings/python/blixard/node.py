@@ -14,6 +14,7 @@ from typing import Any
 from . import _log, ffi
 from ._convert import Duration, File, ms, optional, string, text
 from ._handle import Handle, check_may_stop, check_time
+from ._interpreter import check_callbacks
 from ._listed import OwnNode
 from .client import Client
 from .errors import Closed, checked, error_of
@@ -139,6 +140,7 @@ class BaseNode:
             **_host_fields(services))
         pointer = ctypes.c_void_p()
         check_time(None)
+        check_callbacks()
         _log.attach()
         checked(lib.blx_node_create, opts, pointer)
 

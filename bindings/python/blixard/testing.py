@@ -8,7 +8,7 @@ import ctypes
 import enum
 from typing import Any
 
-from . import _handle, _log, aio, ffi
+from . import _handle, _interpreter, _log, aio, ffi
 from ._convert import Duration, ms, optional, unsigned
 from ._handle import Handle, VirtualTime
 from .client import Client
@@ -49,6 +49,7 @@ class Cluster:
             election_timeout_ms=ms(election_timeout))
         pointer = ctypes.c_void_p()
         _handle.check_time(None)
+        _interpreter.check_callbacks()
         _log.attach()
         checked(lib.blx_testcluster_create, opts, pointer)
         adapters: list[Adapter] = []
