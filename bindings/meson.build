@@ -12,8 +12,8 @@ api_json = custom_target('api.json', output: 'api.json',
 # The package for Python, which pip installs: see python/README.md.
 python_sources = []
 foreach name : ['__init__', '_convert', '_events', '_group', '_handle', '_interpreter', '_library', '_listed', '_log',
-  '_opening', '_pending', '_record_json', '_requests', '_trigger', 'aio', 'client', 'deployments', 'discovery', 'errors', 'held',
-  'jobs', 'members', 'node', 'placement', 'records', 'results', 'secrets', 'services', 'testing', 'txn', 'views',
+  '_opening', '_pending', '_programs', '_record_json', '_requests', '_trigger', 'aio', 'client', 'deployments', 'discovery',
+  'errors', 'held', 'jobs', 'members', 'node', 'placement', 'records', 'results', 'secrets', 'services', 'testing', 'txn', 'views',
   'vms', 'workloads']
   python_sources += files('python/blixard' / name + '.py')
 endforeach

@@ -296,6 +296,33 @@ class Definitions(unittest.TestCase):
         self.assertRaises(blixard.Invalid, client.services.update, "till", user="a b")
         client.services.remove("till")
 
+    def test_each_kind_of_definition_has_a_program_and_options_of_its_files(self):
+        program = {"url": "https://example.invalid/app.tar.gz", "sha256": "ab" * 32}
+        common = {"user": "shop", "program": program, "files": {"conf": "/:files/conf"},
+                  "file_options": {"conf": blixard.FileOptions("shop:adm", 0o440, template=True)}}
+        reloads = {"reload": True, "reload_signal": "USR1", "reload_test": ["/bin/true"]}
+        stored = {**common, "file_options": {"conf": "template,owner=shop:adm,mode=0440"}}
+        client.services.define("one", ["./app"], **common, **reloads)
+        client.deployments.define("many", ["./app"], copies=0, **common, **reloads)
+        client.jobs.define("once", ["./app"], calendar="yearly", **common)
+        self.addCleanup(client.services.remove, "one")
+        self.addCleanup(client.deployments.remove, "many")
+        self.addCleanup(client.jobs.remove, "once")
+
+        for fields, expected in ((client.services.get("one").fields, {**stored, **reloads}),
+                                 (client.deployments.get("many").fields["definition"], {**stored, **reloads}),
+                                 (client.services.get("once").fields, stored)):
+            self.assertEqual({name: fields[name] for name in expected}, expected)
+        changes = client.services.update("one", file_options={"conf": None}, reload_test=[])
+        self.assertEqual(set(changes), {"file_options", "reload_test"})
+        client.deployments.update("many", file_options={"conf": blixard.FileOptions(mode=0o444)})
+        self.assertEqual(client.deployments.get("many").fields["definition"]["file_options"], {"conf": "mode=0444"})
+        self.assertRaises(blixard.Invalid, client.services.update, "one",
+                          file_options={"conf": blixard.FileOptions(mode=0o777)})
+        self.assertRaises(TypeError, client.services.update, "one", reload_test="/bin/true")
+        self.assertRaises(blixard.Conflict, client.services.exec, "one", ["true"])
+        self.assertRaises(blixard.NotFound, client.services.upload, "one", f"{work}/none")
+
     def start_with_port(self, name):
         client.services.define_workload(name, "picky", ports={"http": 80})
         self.addCleanup(client.services.remove, name)

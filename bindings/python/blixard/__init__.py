@@ -5,6 +5,7 @@ connect() and Node block, and blixard.aio has both for asyncio. blixard.ffi is t
 """
 from . import ffi
 from ._convert import Cpu, Duration, Memory
+from ._programs import ExecResult
 from .client import Client, EndpointWatch, Lease, Lock, Server, Trigger, Watch, connect
 from .deployments import Copy, Deployment, Rollout
 from .discovery import Endpoint
@@ -16,8 +17,8 @@ from .jobs import Job, JobRun
 from .members import Member, enroll
 from .node import FirstStart, Node, NodeState, ServiceHost, found, found_from, join, make_bundles
 from .placement import Capacity, Demand, Model, Move, Plan, Strategy, Use
-from .records import (Change, Check, Constraint, Disk, Health, Host, HostStatus, Interface,
-                      Migration, Service, State, Storage, Vm)
+from .records import (Change, Check, Constraint, Disk, FileOptions, Health, Host, HostStatus,
+                      Interface, Migration, Service, State, Storage, Vm)
 from .results import Consistency, Entry, Event, EventKind, Listing, OpResult, Rows, TxnResult, Value
 from .secrets import Secret, create_secret_key
 from .services import CanRun
@@ -27,7 +28,7 @@ from .workloads import Driver, TaskDriver, ThreadDriver, Workload
 
 __version__ = ffi.BLX_VERSION_STRING
 __all__ = [
-    "Check", "Server", "Endpoint", "EndpointWatch", "Job", "JobRun",
+    "Check", "Server", "Endpoint", "EndpointWatch", "Job", "JobRun", "ExecResult", "FileOptions",
     "Busy", "CanRun", "Capacity", "Change", "Changing", "Client", "Closed", "Compacted", "Conflict",
     "Consistency", "Constraint", "Cpu", "Demand", "Denied", "Disk", "Driver", "Duration", "Entry",
     "Error", "Event", "EventKind", "Exists", "Failed", "Forked", "Health", "Host", "HostStatus",

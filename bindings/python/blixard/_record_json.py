@@ -14,8 +14,8 @@ from ._group import owned_text
 from ._requests import Request
 from .errors import checked
 from .ffi import lib
-from .records import (Change, Check, Constraint, Disk, Health, Host, HostStatus, Interface,
-                      Migration, Service, State, Storage, Vm)
+from .records import (Change, Check, Constraint, Disk, FileOptions, Health, Host, HostStatus,
+                      Interface, Migration, Service, State, Storage, Vm)
 
 T = TypeVar("T")
 Json = dict[str, Any]
@@ -45,11 +45,14 @@ def optional_words(values: Sequence[str] | None) -> list[str] | None:
     return None if values is None else words(values)
 
 
-def inputs(env: Mapping[str, str | None] | None, secrets: Mapping[str, str | None] | None,
-           files: Mapping[str, str | None] | None, enforce: Sequence[str] | None) -> Json:
-    given = {"env": env, "secrets": secrets, "files": files}
-    return {"enforce": optional_words(enforce),
-            **{name: dict(entries) for name, entries in given.items() if entries is not None}}
+def _options_text(options: FileOptions | str | None) -> str | None:
+    """None removes the entry. A string is as in the record."""
+    if not isinstance(options, FileOptions):
+        return options
+    parts = ["template"] if options.template else []
+    parts += [] if options.owner is None else [f"owner={options.owner}"]
+    parts += [] if options.mode is None else [f"mode={options.mode:04o}"]
+    return ",".join(parts) or None
 
 
 def check_json(check: Check) -> Json:
@@ -72,9 +75,15 @@ def definition(*, cpu: Cpu | None = None, memory: Memory | None = None,
                constraints: Constraints | None = None, stop_timeout: Duration | None = None,
                check: Check | Mapping[str, object] | None = None,
                ports: Mapping[str, int | str] | None = None, after: Sequence[str] | None = None,
+               file_options: Mapping[str, FileOptions | str | None] | None = None,
+               enforce: Sequence[str] | None = None, reload_test: Sequence[str] | None = None,
                **others: object) -> Json:
     """Leaves out the fields that are None."""
+    others = {name: dict(value) if isinstance(value, Mapping) else value for name, value in others.items()}
     fields: Json = {
+        "file_options": None if file_options is None else {
+            name: _options_text(options) for name, options in file_options.items()},
+        "enforce": optional_words(enforce), "reload_test": optional_words(reload_test),
         "cpu": None if cpu is None else millicpus(cpu),
         "memory": None if memory is None else mib(memory),
         "constraints": constraints_json(constraints),

@@ -15,7 +15,7 @@ from ._record_json import Constraints
 from ._requests import WRITE, Request
 from .errors import checked
 from .ffi import lib
-from .records import Check, Disk, Interface
+from .records import Check, Disk, FileOptions, Interface
 from .results import Consistency
 
 Copies = int | Literal["each-node"]
@@ -99,6 +99,13 @@ class Deployments(Group[Mode]):
                stop_timeout: Duration | None = None, failures_max: int = 0,
                ports: Mapping[str, int | str] | None = None, check: Check | None = None,
                after: Sequence[str] | None = None,
+               user: str | None = None, program: Mapping[str, str] | None = None,
+               env: Mapping[str, str] | None = None,
+               secrets: Mapping[str, str] | None = None,
+               files: Mapping[str, str] | None = None,
+               file_options: Mapping[str, FileOptions] | None = None,
+               reload: bool | None = None, reload_signal: str | None = None,
+               reload_test: Sequence[str] | None = None,
                fields: Mapping[str, object] | None = None,
                timeout: Duration | None = None) -> Request[int]:
         """Starts copies, or replaces their whole definition. Returns the version to wait() for.
@@ -106,7 +113,10 @@ class Deployments(Group[Mode]):
         return _write(lib.blx_deployment_define, name, command, rollout, {
             "copies": copies, "unit": unit, "manager": manager, "cpu": cpu, "memory": memory,
             "constraints": constraints, "stop_timeout": stop_timeout, "failures_max": failures_max,
-            "ports": ports, "check": check, "after": after, **(fields or {})}, timeout)
+            "ports": ports, "check": check, "after": after,
+            "user": user, "program": program, "env": env, "secrets": secrets, "files": files,
+            "file_options": file_options, "reload": reload, "reload_signal": reload_signal,
+            "reload_test": reload_test, **(fields or {})}, timeout)
 
     @method
     def define_vm(self, name: str, *, copies: Copies, rollout: Rollout | None = None,
@@ -134,13 +144,22 @@ class Deployments(Group[Mode]):
                unit: str | None = None, cpu: Cpu | None = None, memory: Memory | None = None,
                ports: Mapping[str, int | str] | None = None, check: Check | None = None,
                after: Sequence[str] | None = None,
+               user: str | None = None, program: Mapping[str, str] | None = None,
+               env: Mapping[str, str | None] | None = None,
+               secrets: Mapping[str, str | None] | None = None,
+               files: Mapping[str, str | None] | None = None,
+               file_options: Mapping[str, FileOptions | None] | None = None,
+               reload: bool | None = None, reload_signal: str | None = None,
+               reload_test: Sequence[str] | None = None,
                constraints: Constraints | None = None, fields: Mapping[str, object] | None = None,
                timeout: Duration | None = None) -> Request[int]:
         """Changes the given fields, and keeps all others. Returns the version to wait() for."""
         return _write(lib.blx_deployment_set, name, command, rollout, {
             "copies": copies, "unit": unit, "cpu": cpu, "memory": memory,
             "constraints": constraints, "ports": ports, "check": check, "after": after,
-            **(fields or {})}, timeout)
+            "user": user, "program": program, "env": env, "secrets": secrets, "files": files,
+            "file_options": file_options, "reload": reload, "reload_signal": reload_signal,
+            "reload_test": reload_test, **(fields or {})}, timeout)
 
     @method
     def start(self, name: str, *, timeout: Duration | None = None) -> Request[int]:

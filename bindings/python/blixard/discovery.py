@@ -68,7 +68,7 @@ def render_endpoints(template: File, file: File, command: Sequence[str] | None =
                      settle: Duration | None = None) -> Request[None]:
     """Fills a template file with endpoints. If the result differs from file, it replaces that and
     runs the command. The command test must first accept the new file, whose path is appended to it.
-    Each is killed after command_timeout, by default 30 s. on_notice gets a warning for each service
+    Each is killed after command_timeout, as in "svc render". on_notice gets a warning for each service
     or port that does not exist.
 
     With watch, it keeps the file up to date and retries after failures, until it is interrupted or

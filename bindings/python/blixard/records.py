@@ -113,6 +113,15 @@ class Check:
 
 
 @dataclass(frozen=True)
+class FileOptions:
+    """How a secret or a file reaches the unit, as docs/operate/files.md describes it."""
+
+    owner: str | None = None  #: "USER" or "USER:GROUP"; None: the unit's user
+    mode: int | None = None  #: from 0o400, the default, to 0o644
+    template: bool = False  #: the host fills the file with endpoints, values and ports
+
+
+@dataclass(frozen=True)
 class Interface:
     """A network interface of a VM. A start takes the missing values from the pools."""
 

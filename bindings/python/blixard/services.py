@@ -8,15 +8,17 @@ from dataclasses import dataclass
 from typing import Any, Literal
 
 from . import _record_json as records
-from . import ffi
-from ._convert import Cpu, Duration, Memory, ms, optional, string, text, texts, unsigned, words
+from . import _programs, ffi
+from ._convert import (Cpu, Data, Duration, File, Memory, ms, optional, string, text, texts,
+                       unsigned, words)
 from ._group import Group, Mode, change, method, owned_text, wait_ms
 from ._listed import deadline as deadline_of
+from ._programs import ExecResult
 from ._record_json import Constraints
 from ._requests import WRITE, Request
 from .errors import Conflict, NoPlace, checked
 from .ffi import lib
-from .records import Change, Check, Host, Migration, Service, WithoutQuorum
+from .records import Change, Check, FileOptions, Host, Migration, Service, WithoutQuorum
 
 # In the classes below, "list" is a method.
 Moves = list[dict[str, str]]
@@ -93,20 +95,24 @@ class Services(Group[Mode]):
                colocation: str | None = None, data: Mapping[str, object] | None = None,
                parts: Sequence[str] | None = None, user: str | None = None,
                program: Mapping[str, str] | None = None,
+               file_options: Mapping[str, FileOptions] | None = None,
+               reload: bool | None = None, reload_signal: str | None = None,
+               reload_test: Sequence[str] | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Defines a service, or replaces its whole definition, and returns the changed fields.
         Without a command, the unit is installed on the hosts. A new service is stopped.
         data is as in a file for apply, such as {"path": "/srv/db", "shared": True}. program has
-        the "url" and the "sha256" of the files that the hosts download."""
+        the "url" and the "sha256" of the files that the hosts download, or is the result of
+        upload(). file_options has names of secrets and files."""
         fields = records.definition(
             command=records.optional_words(command), unit=unit, manager=manager, shared=shared,
             cpu=cpu, memory=memory, priority=priority, group=group, constraints=constraints,
             stop_timeout=stop_timeout, failures_max=failures_max,
             ports=ports, check=check, after=after, address=address, colocation=colocation,
-            data=None if data is None else dict(data), parts=records.optional_words(parts),
-            without_quorum=without_quorum, user=user,
-            program=None if program is None else dict(program),
-            **records.inputs(env, secrets, files, enforce))
+            data=data, parts=records.optional_words(parts), without_quorum=without_quorum,
+            user=user, program=program, env=env, secrets=secrets, files=files, enforce=enforce,
+            file_options=file_options, reload=reload, reload_signal=reload_signal,
+            reload_test=reload_test)
         return records.replace(lib.blx_service_replace, ffi.BLX_RECORD_SERVICE, name, fields,
                                timeout)
 
@@ -149,9 +155,13 @@ class Services(Group[Mode]):
                colocation: str | None = None, data: Mapping[str, object] | None = None,
                parts: Sequence[str] | None = None, user: str | None = None,
                program: Mapping[str, str] | None = None,
+               file_options: Mapping[str, FileOptions | None] | None = None,
+               reload: bool | None = None, reload_signal: str | None = None,
+               reload_test: Sequence[str] | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Changes the given fields in one write, and keeps all others. Returns the changes.
-        env, secrets and files keep the entries that they do not name; None removes an entry."""
+        env, secrets, files and file_options keep the entries that they do not name; None removes
+        an entry."""
         arguments = text(name), text(json.dumps(records.definition(
             command=records.optional_words(command), unit=unit, manager=manager, shared=shared,
             cpu=cpu, memory=memory, priority=priority, group=group, constraints=constraints,
@@ -159,10 +169,10 @@ class Services(Group[Mode]):
             remove_constraints=records.constraints_json(remove_constraints),
             stop_timeout=stop_timeout, failures_max=failures_max,
             ports=ports, check=check, after=after, address=address, colocation=colocation,
-            data=None if data is None else dict(data), parts=records.optional_words(parts),
-            without_quorum=without_quorum, user=user,
-            program=None if program is None else dict(program),
-            **records.inputs(env, secrets, files, enforce)))), ms(timeout)
+            data=data, parts=records.optional_words(parts), without_quorum=without_quorum,
+            user=user, program=program, env=env, secrets=secrets, files=files, enforce=enforce,
+            file_options=file_options, reload=reload, reload_signal=reload_signal,
+            reload_test=reload_test))), ms(timeout)
         return Request(
             lambda client: records.changes_of(owned_text(lib.blx_service_set, client, *arguments)),
             refused=WRITE)
@@ -269,6 +279,22 @@ class Services(Group[Mode]):
              node: str | None = None, timeout: Duration | None = None) -> Request[str]:
         """Returns the latest lines of the unit's journal, or all that are younger than since."""
         return logs(lib.blx_service_logs_open, name, lines, since, node, timeout)
+
+    @method
+    def upload(self, name: str, path: File, *, node: str | None = None,
+               timeout: Duration | None = None) -> Request[dict[str, str]]:
+        """Sends an archive, a directory or a file to a node, by default that of the member. Returns
+        the program for the definition of the service, deployment or job of this name, which must
+        follow within an hour. timeout is for each step, by default a minute."""
+        return _programs.upload(name, path, node, timeout)
+
+    @method
+    def exec(self, name: str, command: Sequence[str], *, input: Data = b"",
+             timeout: Duration | None = None) -> Request[ExecResult]:
+        """Runs a command inside a running service, or a ready copy of a deployment, and waits for
+        its end. timeout is only for its start; a cancellation kills it. Raises Denied if the host
+        has no line "exec" for it."""
+        return _programs.execute(name, command, input, timeout)
 
     @method
     def remove(self, name: str, *, timeout: Duration | None = None) -> Request[None]:

@@ -29,8 +29,10 @@ if import('fs').is_dir(meson.project_source_root() / 'build-tools' / 'debian')
     depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 400)
   test('live-files', find_program('files.sh'), env: debian_env,
     depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 400)
-  test('live-users', find_program('users.sh'), env: fresh_env,
-    depends: [blixard_exe, agentd_exe, helper_exe], suite: 'live', timeout: 600)
+  python_env = get_option('b_sanitize') != 'none' ? {} : {
+    'WHEEL': python_wheel.full_path(), 'BLIXARD_LIBRARY': link_blixard.full_path()}
+  test('live-users', find_program('users.sh'), env: fresh_env + python_env,
+    depends: [blixard_exe, agentd_exe, helper_exe, python_wheel], suite: 'live', timeout: 600)
   test('live-delivery', find_program('delivery.sh'), env: fresh_env,
     depends: [blixard_exe, agentd_exe, helper_exe], suite: 'live', timeout: 600)
   test('live-transfer', find_program('transfer.sh'), env: fresh_env,

@@ -150,6 +150,13 @@ delivered() {
 	expect 0 "blx-shop ($(host_in 2 id -u blx-shop))" b svc status shop
 	expect 0 "blx-shop in /" x shop -- ./bin/serve where
 	expect 0 "$digest" x shop -- pwd
+	[ -z "${WHEEL:-}" ] || PYTHONPATH=$WHEEL python3 - "$dir" "$digest" <<-'END' || fail "the Python binding"
+		import sys, blixard
+		services = blixard.connect(f"unix:{sys.argv[1]}/h1/sock").services
+		assert services.upload("shop", f"{sys.argv[1]}/shared/shop", node="n2") == {"sha256": sys.argv[2]}
+		done = services.exec("shop", ["sh", "-c", "cat; id -un >&2; exit 3"], input=b"x" * 100000, timeout=60)
+		assert done == blixard.ExecResult(3, b"x" * 100000, b"blx-shop\n"), done
+	END
 	expect 0 ./lib x shop -- printenv LD_LIBRARY_PATH
 	grep -qzx LD_LIBRARY_PATH=./lib "/proc/$(head -n 1 "$(group_of shop.service)/cgroup.procs")/environ" ||
 		fail "the program lacks its variable"
