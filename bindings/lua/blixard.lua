@@ -79,10 +79,23 @@ end
 
 -- A finalizer of the program may run at any allocation, and close a handle whose pointer a method
 -- has already read. So such a close waits until no method runs.
+--
+-- A hook may raise an error at any line, as the interpreter does for Ctrl-C. So depth is only ever
+-- raised inside xpcall(), and a pointer is with its owner before the library has returned it.
 local depth, closes = 0, {}
 
-local function leave(ok, ...)
-	depth = depth - 1
+local function restore(before, ...)
+	depth = before
+	return ...
+end
+
+local function enter(before, method, ...)
+	depth = before + 1
+	return restore(before, method(...))
+end
+
+local function leave(before, ok, ...)
+	depth = before -- the handler of xpcall() does not run for a lack of memory
 	while depth == 0 and #closes > 0 do
 		local close = table.remove(closes)
 		if close then -- a finalizer may have been faster
@@ -97,8 +110,12 @@ end
 
 local function guarded(method)
 	return function(...)
-		depth = depth + 1
-		return leave(pcall(method, ...))
+		local before = depth
+		local function on_error(cause)
+			depth = before
+			return cause
+		end
+		return leave(before, xpcall(enter, on_error, before, method, ...))
 	end
 end
 
@@ -116,45 +133,68 @@ end
 
 -- Clients ----------------------------------------------------------------------------------------
 
+-- The library writes the pointer into the cell. The pointer is forgotten and freed in one line,
+-- and in this order, because a signal during free() raises its error just after it.
+local function empty(object, free)
+	local made
+	made, object.handle, object.cell[0] = object.cell[0], nil, nil; free(made)
+end
+
+-- Calls perform(cell, error), and returns the object.
+local function fill(object, perform)
+	local ok, err = call(nil, function(_, e)
+		return perform(object.cell, e)
+	end)
+	if not ok then
+		return nil, err
+	end
+	object.handle = object.cell[0]
+	return object
+end
+
 function blixard.open(address, options)
 	local credentials, root = options and options.credentials, options and options.root
 	local opts = struct("blx_client_opts")
 	opts.credentials, opts.root = credentials and text(credentials), root and text(root)
-	local made, err = call("blx_client *", function(ret, e)
-		return C.blx_client_open(address and text(address), opts, ret, e)
-	end)
-	if not made then
-		return nil, err
-	end
 	-- One finalizer ends the watches and locks too, because they must end first. The options
 	-- stay referenced, so that the collector cannot free their texts during the call.
-	local client = { handle = made, children = {}, options = options, finalizer = newproxy(true) }
+	local client = setmetatable(
+		{ cell = ffi.new("blx_client *[1]"), children = {}, options = options, finalizer = newproxy(true) }, Client)
 	getmetatable(client.finalizer).__gc = function()
 		client:close()
 	end
-	return setmetatable(client, Client)
+	return fill(client, function(cell, e)
+		return C.blx_client_open(address and text(address), opts, cell, e)
+	end)
 end
 
 local function close_child(child)
-	child.free(child.handle)
-	child.handle, child.client.children[child] = nil, nil
+	empty(child, child.free)
+	child.client.children[child] = nil
 end
 
 Client.close = deferred(function(self)
 	for child in pairs(self.children) do
 		close_child(child)
 	end
-	C.blx_client_free(self.handle)
-	self.handle = nil
+	empty(self, C.blx_client_free)
 end)
 
-local function adopt(client, methods, free, made, err)
-	if not made then
+-- kind is "watch" or "lock".
+local function open_child(client, methods, kind, perform)
+	local cell, free = ffi.new("blx_" .. kind .. " *[1]"), C["blx_" .. kind .. "_free"]
+	local child = setmetatable({ cell = cell, client = client, free = free }, methods)
+	client.children[child] = true
+	local ok, opened, err = pcall(fill, child, perform)
+	if not (ok and opened) then
+		close_child(child)
+	end
+	if not ok then
+		error(opened, 0)
+	elseif not opened then
 		return nil, err
 	end
-	local child = setmetatable({ handle = made, client = client, free = free }, methods)
-	client.children[child] = true
-	return child
+	return opened
 end
 
 local function options_of(client, name, fields)
@@ -246,8 +286,9 @@ end
 -- Transactions. The library remembers an error while building, and the commit returns it. -----------
 
 local free_txn = deferred(function(txn)
-	C.blx_txn_free(txn.handle)
+	local made = txn.handle
 	txn.handle = nil
+	C.blx_txn_free(made)
 end)
 
 function blixard.txn()
@@ -316,9 +357,9 @@ end
 
 function Client:watch(pattern, from_revision)
 	local opts = options_of(self, "blx_watch_opts", { from_revision = from_revision })
-	return adopt(self, Watch, C.blx_watch_free, call("blx_watch *", function(ret, e)
+	return open_child(self, Watch, "watch", function(ret, e)
 		return C.blx_watch_open(handle(self), text(pattern), opts, ret, e)
-	end))
+	end)
 end
 
 function Watch:next(timeout_ms)
@@ -361,9 +402,9 @@ end
 
 function Client:lock(name, ttl_ms)
 	local opts = options_of(self, "blx_lease_opts", { ttl_ms = milliseconds(ttl_ms) })
-	return adopt(self, Lock, C.blx_lock_free, call("blx_lock *", function(ret, e)
+	return open_child(self, Lock, "lock", function(ret, e)
 		return C.blx_lock_acquire(handle(self), text(name), opts, ret, e)
-	end))
+	end)
 end
 
 function Lock:fence()

@@ -69,3 +69,39 @@ end
 collectgarbage()
 collectgarbage()
 assert(select(2, pcall(kept.put, kept, "/lua/a", "two")):find("the handle is closed"))
+
+-- A host ends a script by an error from a hook, once or until the script is over. The error comes at
+-- each line in turn. The lock must then pass on with its client, by a close or by the collector.
+local next_holder = assert(blixard.open(address))
+next_holder.timeout_ms = "30s"
+local function failed_at(at, lasts)
+	local lines, holder = 0, nil
+	local script = coroutine.create(function()
+		holder = assert(blixard.open(address))
+		debug.sethook(function()
+			lines = lines + 1
+			if lines == at or (lasts and lines > at and coroutine.running()) then
+				error("interrupted")
+			end
+		end, "l")
+		assert(holder:lock("failed", "1h")):close()
+		holder:close()
+		debug.sethook()
+	end)
+	local ok, cause = coroutine.resume(script)
+	debug.sethook()
+	assert(ok or cause:find("interrupted"), cause)
+	if lasts then
+		script, holder = nil, nil
+		collectgarbage()
+	else
+		holder:close()
+	end
+	assert(next_holder:lock("failed")):close()
+	return not ok
+end
+line = 1
+while failed_at(line, false) and failed_at(line, true) do
+	line = line + 1
+end
+assert(line > 50)
