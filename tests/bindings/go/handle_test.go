@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"sync"
 	"testing"
 	"time"
@@ -166,4 +167,30 @@ func TestAHandlerMayCloseItsClientOrPanic(t *testing.T) {
 		}
 	}()
 	t.Fatal(run(open(t), func() { panic("the event came again") }))
+}
+
+// The times to live are long, so only a release lets the next goroutine in.
+func TestAGoroutineThatEndsInAnyWayPassesItsLockAndItsTriggerOn(t *testing.T) {
+	client, ctx := open(t), within(t, time.Minute)
+	must(client.Put("/ends/a", nil))
+	for i, end := range []func(){runtime.Goexit, func() { panic("a bug") }, runtime.Goexit} {
+		hadEvent := make(chan bool, 1)
+		go func(end func()) {
+			isHandling := false
+			defer func() {
+				_ = recover()
+				hadEvent <- isHandling
+			}()
+			defer must(client.LockWith(ctx, "ends", blixard.LockOptions{TTL: time.Hour})).Close()
+			_ = client.Trigger(ctx, "ends", "/ends/*", blixard.TriggerOptions{Existing: true, TTL: time.Hour},
+				func(blixard.Event) error {
+					isHandling = true
+					end()
+					return nil
+				})
+		}(end)
+		if !<-hadEvent {
+			t.Fatalf("goroutine %d did not get the lock and the event", i)
+		}
+	}
 }

@@ -68,6 +68,26 @@ fn handles_outlive_their_member_and_its_data_survive() -> Result<()> {
 }
 
 #[test]
+fn a_panic_releases_the_locks_and_leases_of_its_thread() -> Result<()> {
+    let (_dir, _node, client) = member("panic")?;
+    let lasting = LeaseOptions { ttl: Some(Duration::from_secs(3600)), ..Default::default() };
+
+    let ended = std::thread::scope(|scope| {
+        let hold = || {
+            let (_lock, lease) = (client.lock("l", &lasting)?, client.hold(&lasting)?);
+            let _watch = client.watch("/leased", Start::Now)?;
+            client.put_leased("/leased", "", lease.id())?;
+            panic!("a bug")
+        };
+        scope.spawn::<_, Result<()>>(hold).join()
+    });
+
+    assert!(ended.is_err());
+    assert_eq!(client.get("/leased").unwrap_err().code, Code::ENOENT);
+    client.lock("l", &lasting).map(drop)
+}
+
+#[test]
 fn threads_share_a_client() -> Result<()> {
     let (_dir, _node, client) = member("threads")?;
 
