@@ -14,8 +14,12 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#define TEMPLATE_MAX       ((size_t)1024 * 1024)
-#define COMMAND_TIMEOUT_MS 30000
+#define TEMPLATE_MAX ((size_t)1024 * 1024)
+
+/* The default limits. A command that hangs keeps a watch from the next update, so a watch begins
+ * with the short one. A command that is only slow must succeed in the end. */
+#define LIMIT_SHORT_MS 30000
+#define LIMIT_LONG_MS  600000
 
 /* Steady change delays the file by SETTLE_TIMES * SETTLE_MS. That leaves the reload over half of a
  * deployment's default shutdown delay of 1 s. */
@@ -31,6 +35,8 @@ struct renderer {
 	FILE *to;         /* while the template is filled */
 	json_t *warned;   /* owned; the set of warnings of the last whole fill */
 	json_t *warnings; /* owned; the same of this fill */
+	uint32_t test_limit_ms;
+	uint32_t reload_limit_ms;
 	bool is_reload_due;
 	bool has_written; /* the file was right after some pass */
 	bool can_write;   /* some pass got that far, or as far as the test */
@@ -154,11 +160,20 @@ static int content_settle(struct renderer *renderer, struct content *content, bl
 
 /* ---- commands ------------------------------------------------------------------- */
 
-/* A failure reads "FILE STATE SUBJECT has ...". */
-static int command_run(const struct renderer *renderer, const char *const *argv, const char *state,
-	const char *subject, blx_error *error)
+static void limits_init(struct renderer *renderer)
 {
-	uint32_t limit_ms = renderer->opts.command_timeout_ms;
+	uint32_t given_ms = renderer->opts.command_timeout_ms;
+
+	renderer->test_limit_ms = given_ms != 0 ? given_ms : LIMIT_SHORT_MS;
+	renderer->reload_limit_ms =
+		given_ms != 0 || watches(renderer) ? renderer->test_limit_ms : LIMIT_LONG_MS;
+}
+
+/* A failure reads "FILE STATE SUBJECT has ...". BLX_ETIMEOUT: the command was killed at the limit.
+ * The error has BLX_EIO then, too. */
+static int command_run(const struct renderer *renderer, const char *const *argv, uint32_t limit_ms,
+	const char *state, const char *subject, blx_error *error)
+{
 	char outcome[BLX_ERROR_MESSAGE_SIZE / 2];
 	int status = 0;
 	int rv = blx__child_run_limited(argv, limit_ms, renderer->stop_fd, &status);
@@ -170,7 +185,8 @@ static int command_run(const struct renderer *renderer, const char *const *argv,
 		(void)snprintf(outcome, sizeof outcome, "has ended with status %d", status);
 	} else if (rv == -ETIMEDOUT) {
 		(void)snprintf(outcome, sizeof outcome,
-			"has not ended within its timeout of %u %s, and was killed",
+			"has not ended within its timeout of %u %s, and was killed; "
+			"--command-timeout sets another",
 			limit_ms % 1000 == 0 ? limit_ms / 1000 : limit_ms,
 			limit_ms % 1000 == 0 ? "s" : "ms");
 	} else if (rv == -ECANCELED) {
@@ -179,8 +195,9 @@ static int command_run(const struct renderer *renderer, const char *const *argv,
 	} else {
 		(void)snprintf(outcome, sizeof outcome, "cannot be run: %s", strerror(-rv));
 	}
-	return blx__error_set(error, BLX_EIO, "%.100s %s %.100s %s", renderer->opts.file, state,
+	(void)blx__error_set(error, BLX_EIO, "%.100s %s %.100s %s", renderer->opts.file, state,
 		subject, outcome);
+	return rv == -ETIMEDOUT ? BLX_ETIMEOUT : BLX_EIO;
 }
 
 static int draft_test(const struct renderer *renderer, const struct draft *draft, blx_error *error)
@@ -203,19 +220,24 @@ static int draft_test(const struct renderer *renderer, const struct draft *draft
 	}
 	memcpy((void *)argv, (const void *)test, count * sizeof *argv);
 	argv[count] = draft->path;
-	rv = command_run(
-		renderer, argv, "stays as it is, because", "the test of the new file", error);
+	rv = command_run(renderer, argv, renderer->test_limit_ms, "stays as it is, because",
+		"the test of the new file", error);
 	free((void *)argv);
-	return rv;
+	return rv != 0 ? BLX_EIO : 0;
 }
 
 static int reload(struct renderer *renderer, const char *state, blx_error *error)
 {
 	const char *const *argv = renderer->opts.argv;
-	int rv = argv != NULL ? command_run(renderer, argv, state, argv[0], error) : 0;
+	uint32_t limit_ms = renderer->reload_limit_ms;
+	int rv = argv != NULL ? command_run(renderer, argv, limit_ms, state, argv[0], error) : 0;
 
+	if (rv == BLX_ETIMEOUT && renderer->opts.command_timeout_ms == 0) {
+		renderer->reload_limit_ms =
+			limit_ms < LIMIT_LONG_MS / 2 ? 2 * limit_ms : LIMIT_LONG_MS;
+	}
 	renderer->is_reload_due = rv != 0;
-	return rv;
+	return rv != 0 ? BLX_EIO : 0;
 }
 
 /* ---- a pass --------------------------------------------------------------------- */
@@ -347,8 +369,7 @@ int blx_endpoints_render(
 		return blx__error_set(error, BLX_EINVAL,
 			"render a file: client, template_file, file or the program is NULL");
 	}
-	how->command_timeout_ms =
-		how->command_timeout_ms != 0 ? how->command_timeout_ms : COMMAND_TIMEOUT_MS;
+	limits_init(&renderer);
 	how->settle_ms = how->settle_ms != 0 ? how->settle_ms : SETTLE_MS;
 	rv = check_file(how, error);
 	rv = rv != 0 ? rv : blx_reader_load(how->template_file, TEMPLATE_MAX, &reader, error);
