@@ -196,21 +196,16 @@ VERB(deploy_promote, VERB_CONNECTED | VERB_LONG)
 VERB(deploy_restart, VERB_CONNECTED | VERB_LONG)
 {
 	const json_t *status = status_for_hints(ctx);
+	bool is_stopped = status_is(status, "rollout", "Stopped");
 
-	if (status_is(status, "rollout", "Stopped")) {
-		const char *name = ctx->args.words[0];
-		const char *cause =
+	if (is_stopped) {
+		hint(ctx, "blixard: no copy of %s restarts: %s", ctx->args.words[0],
 			status_is(json_object_get(status, "definition"), "wanted", "Stopped")
 				? "it is stopped; start it"
-				: "it has 0 copies; scale it up";
-
-		if (opt_flag(&ctx->args, OPT_WAIT)) {
-			return fail_with(ctx, BLX_ECONFLICT, "restart %s: %s", name, cause);
-		}
-		hint(ctx, "blixard: no copy of %s restarts: %s", name, cause);
+				: "it has 0 copies; scale it up");
 	}
 	CALL(ctx, blx_rollout_restart, ctx->args.words[0], ctx_left_ms(ctx));
-	return wait_if_asked(ctx);
+	return is_stopped ? out_done(ctx) : wait_if_asked(ctx);
 }
 
 VERB(deploy_rollback, VERB_MEMBER | VERB_LONG)

@@ -299,7 +299,7 @@ def of_services_that_change():
     both("status", "web", code=None)
     both("status", f"none{PERCENT}", code=4, lines=0)
     refused("stop", f"none{ESC}")
-    json_run("restart", "app", "--wait", code=5, lines=0)
+    json_run("restart", "app", "--wait")
     json_run("restart", "app")
     json_run("stop", "app")
     both("ls")

@@ -78,7 +78,7 @@ expect 6 "app.1 may still run on n3" b stop app --wait
 expect 6 "app.1 may still run on n3" b deploy wait app
 expect 0 "may still run on n3" b status app --consistent
 expect 0 "app.1 may still run on n3" b ls --consistent
-expect 5 "it is stopped; start it" b restart app --wait
+expect 0 "it is stopped; start it" b restart app --wait
 expect 0 "it is stopped; start it" b restart app
 
 echo "-- a wait at a member without a quorum ends as soon as a request does"
