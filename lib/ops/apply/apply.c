@@ -8,10 +8,14 @@
 #include "ops/apply/run.h"
 #include "ops/apply/wait.h"
 #include "ops/apply/yaml_write.h"
+#include "ops/base/json.h"
 #include "ops/base/json_text.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+/* The first cluster version at which the command of each host reads "on". */
+#define ON_VERSION 5
 
 /* All pointers are owned, and may be NULL. */
 struct blx_apply {
@@ -19,6 +23,7 @@ struct blx_apply {
 	struct problems of_run; /* the last one */
 	json_t *awaited;        /* of the last run, unless it has failed or was dry */
 	bool has_grown;         /* files were added after that run */
+	bool is_for_0_2;        /* it has a cluster whose hosts may still run release 0.2 */
 	char *result;
 	char *problems;
 	char *text;
@@ -88,6 +93,13 @@ int blx_apply_add_path(blx_apply *apply, const char *path, blx_error *error)
 	return apply_added(apply, errors, error);
 }
 
+static bool may_run_0_2(const struct stored *stored)
+{
+	const json_t *version = json_object_get(stored->values[SECTION_SETTINGS], "version");
+
+	return strtol(blx__field_string(version, "value"), NULL, 10) < ON_VERSION;
+}
+
 int blx_apply_add_cluster(
 	blx_apply *apply, blx_client *client, uint32_t timeout_ms, blx_error *error)
 {
@@ -111,6 +123,7 @@ int blx_apply_add_cluster(
 		}
 	}
 	if (rv == 0) {
+		apply->is_for_0_2 = may_run_0_2(&stored);
 		blx__dump_add(&apply->desired, &stored);
 		rv = apply_added(apply, errors, error);
 	}
@@ -183,7 +196,7 @@ int blx_apply_format(blx_apply *apply, int format, const char **ret_text, blx_er
 	/* Programs read the JSON, and find every constraint in one place there. */
 	if (format == BLX_APPLY_JSON) {
 		apply->text = blx__json_text_dump(document, JSON_INDENT(2));
-	} else if (document != NULL && blx__on_shorten(document) == 0) {
+	} else if (document != NULL && (apply->is_for_0_2 || blx__on_shorten(document) == 0)) {
 		rv = blx__yaml_write(document, &apply->text, error);
 	}
 	json_decref(document);
