@@ -65,6 +65,9 @@ static void print_result(const struct ctx *ctx, const json_t *root)
 	for (size_t i = 0; i < json_array_size(problems); i++) {
 		out_fill(json_array_get(problems, i), "{severity}: {message}\n");
 	}
+	FOREACH_ITEM (note, json_object_get(root, "notes")) {
+		out_fill(note, "note: {message}\n");
+	}
 	for (size_t i = 0; i < json_array_size(forbidden); i++) {
 		out_fill(json_array_get(forbidden, i), "warning: the service {service} needs a "
 						       "line that the list lacks: {line}\n");

@@ -14,9 +14,10 @@
 
 struct check {
 	struct blx__allow_rules rules;
-	json_t *problems; /* borrowed from the result, like the next two */
+	json_t *problems; /* borrowed from the result, like the next three */
 	json_t *forbidden;
 	json_t *lines;
+	json_t *notes;
 	bool is_valid;
 	bool has_failed; /* out of memory */
 };
@@ -57,6 +58,14 @@ static void check_owner(struct check *check, const char *path)
 	}
 }
 
+static void note_add(struct check *check, size_t line, const char *message)
+{
+	json_t *note =
+		json_pack("{s:I, s:o}", "line", (json_int_t)line, "message", json_escaped(message));
+
+	check->has_failed = json_array_append_new(check->notes, note) != 0 || check->has_failed;
+}
+
 static void check_hidden(struct check *check, const char *name)
 {
 	char message[2 * BLX_ERROR_MESSAGE_SIZE];
@@ -71,7 +80,7 @@ static void check_hidden(struct check *check, const char *name)
 			(void)snprintf(message, sizeof message,
 				"%.160s:%zu: %s; write the user that you mean on line %zu", name,
 				rule->line, why, hider->line);
-			on_problem(check, rule->line, false, message);
+			note_add(check, rule->line, message);
 		}
 	}
 }
@@ -127,11 +136,12 @@ static int check_all(struct check *check, const char *path, json_t *services, bl
 int blx__allow_check(const char *path, const char *services, char **ret_json, blx_error *error)
 {
 	json_t *records = blx__json_loads(services != NULL ? services : "{}", 0);
-	json_t *root =
-		json_pack("{s:b, s:[], s:[], s:[]}", "valid", 1, "problems", "forbidden", "rules");
+	json_t *root = json_pack("{s:b, s:[], s:[], s:[], s:[]}", "valid", 1, "problems",
+		"forbidden", "notes", "rules");
 	struct check check = {.problems = json_object_get(root, "problems"),
 		.forbidden = json_object_get(root, "forbidden"),
 		.lines = json_object_get(root, "rules"),
+		.notes = json_object_get(root, "notes"),
 		.is_valid = true,
 		.has_failed = root == NULL};
 	char *text = NULL;

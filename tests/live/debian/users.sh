@@ -74,7 +74,7 @@ differences() {
 	until_true 120 users_are old "app root"
 	diagnosed "the copies of old run as different users" b
 	diagnosed "so the command runs as root, and not as app" b
-	expect 1 "hides line" host_in 2 blixard node check-list --strict
+	expect 0 "hides line" host_in 2 blixard node check-list --strict
 }
 
 x() { b exec "$@"; }

@@ -129,10 +129,10 @@ Test(allow_check, further_readers_of_a_secret_are_on_its_line, .init = begin, .f
 		"credential t owner=u unit=a.service\n");
 }
 
-Test(allow_check, a_hidden_line_is_a_warning, .init = begin, .fini = end)
+Test(allow_check, a_hidden_line_is_a_note_and_no_problem, .init = begin, .fini = end)
 {
 	check("command /a # so far\ncommand   /a user=app\n", NULL);
-	says("\"valid\":true");
+	says(ALL_ALLOWED "\"notes\":[{\"line\":2,");
 	says("line 1 hides line 2: the first match decides, so the command runs as root");
 	says("\"rules\":[\"command /a\",\"command /a user=app\"]");
 }
