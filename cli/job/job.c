@@ -26,9 +26,41 @@ static int wait_for(struct ctx *ctx, uint64_t run)
 	return wait_run(ctx, &wait, ctx->error);
 }
 
+/* The author of an installed unit may count on its Restart=, which the cluster turns off. */
+static void hint_retries(const struct ctx *ctx)
+{
+	const char *name = ctx->args.words[0];
+	blx_record *service = NULL;
+	char *text = NULL;
+
+	if (ctx->json ||
+		blx_record_get(ctx->client, BLX_RECORD_SERVICE, name, NULL, &service, NULL) != 0 ||
+		status_count(record_get(ctx, KEEP(ctx, service), NULL), "command") > 0 ||
+		blx_job_status(ctx->client, name, NULL, &text, NULL) != 0) {
+		return;
+	}
+	if (status_integer(KEEP(ctx, status_take(text)), "retries") == 0) {
+		hint(ctx, "blixard: a run starts its unit once, also with Restart=; for further "
+			  "attempts, define the job with --retries");
+	}
+}
+
+static void wait_for_success(struct ctx *ctx, uint64_t run)
+{
+	int code = wait_for(ctx, run);
+
+	if (code == BLX_EFAILED) {
+		blx_error failure = *ctx->error;
+
+		hint_retries(ctx);
+		*ctx->error = failure;
+	}
+	must(ctx, code);
+}
+
 VERB(job_wait, VERB_MEMBER | VERB_LONG)
 {
-	must(ctx, wait_for(ctx, arg_number(ctx, OPT_RUN, 1, INT64_MAX, 0)));
+	wait_for_success(ctx, arg_number(ctx, OPT_RUN, 1, INT64_MAX, 0));
 	return out_done(ctx);
 }
 
@@ -39,7 +71,7 @@ VERB(job_run, VERB_CONNECTED | VERB_LONG)
 	CALL(ctx, blx_job_run_args, ctx->args.words[0], ctx->args.words + 1, ctx_left_ms(ctx),
 		&run);
 	if (opt_flag(&ctx->args, OPT_WAIT)) {
-		must(ctx, wait_for(ctx, run));
+		wait_for_success(ctx, run);
 	}
 	return out_say(ctx, json_pack("{s:I}", "run", (json_int_t)run), "{run}\n");
 }

@@ -83,8 +83,8 @@ static void compare_plans(const struct ctx *ctx, const blx_place_plan *without,
 	}
 	if (taken != NULL && free_count < needed) {
 		hint(ctx,
-			"blixard: warning: --ports: %s, so %s; change the port, or allow more "
-			"nodes",
+			"blixard: warning: --ports: %s, so %s; change the port, allow more nodes, "
+			"or do not declare a port that the services share on purpose",
 			taken, free_count == 0 ? "no node fits" : "not all copies get a node");
 	}
 }

@@ -237,6 +237,8 @@ static const char *user_of(const struct ctx *ctx, const json_t *service)
 		(int64_t)status_integer(service, "seen_uid"));
 }
 
+#define LOOPBACK_ADVICE "if that is meant, add \"loopback: true\" to its check"
+
 static const char *warning_of(const struct ctx *ctx, const json_t *service)
 {
 	if (status_has_text(service, "reload_error")) {
@@ -245,9 +247,11 @@ static const char *warning_of(const struct ctx *ctx, const json_t *service)
 	if (status_count(service, "unreachable_ports") > 0) {
 		return ctx_fill(ctx, service,
 			"it does not listen at the published address, so discovery omits: "
-			"{unreachable_ports:list}");
+			"{unreachable_ports:list}; " LOOPBACK_ADVICE);
 	}
-	return status_flag(service, "loopback_only") ? "its check passes only on loopback" : "";
+	return status_flag(service, "loopback_only")
+		       ? "its check passes only on loopback; " LOOPBACK_ADVICE
+		       : "";
 }
 
 static const char *pending_restart_of(const struct ctx *ctx, const json_t *service)

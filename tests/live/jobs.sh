@@ -126,6 +126,7 @@ expect 0 3 job run retry
 until_true 20 has_started retry 3
 host_in 1 systemctl kill -s KILL retry.service
 expect 1 "is Failed on n1: signal" job wait retry
+expect 1 "also with Restart=; for further attempts, define the job with --retries" job wait retry
 has_started retry 3 || fail "Restart= has repeated the run"
 expect 0 "- job good" host_on 2 apply --prune <(echo 'jobs: {}')
 
