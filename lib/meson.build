@@ -144,6 +144,18 @@ if 'client' in libraries
   meson.override_dependency('libblixard-client', dep_blixard_client)
 endif
 
+# The addon for Node.js, which looks for it beside the library. node has its undefined symbols.
+if is_alone
+  node_addon_sources = []
+  foreach name : ['blocking', 'call', 'end', 'instant', 'js', 'library', 'module', 'owner', 'poller', 'requests']
+    node_addon_sources += files('../bindings/node/addon' / name + '.c')
+  endforeach
+  node_addon = shared_library('blixard-node', node_addon_sources, include_directories: inc_public,
+    dependencies: [dep_threads, cc.find_library('dl', required: false)], gnu_symbol_visibility: 'hidden',
+    link_args: stay_loaded, override_options: ['b_lundef=false'],
+    soversion: soversion, version: library_version, install: true)
+endif
+
 if is_alone
   pkgconfig.generate(
     name: 'libblixard',

@@ -74,6 +74,7 @@ systemd-sysusers %{_sysusersdir}/blixard.conf && systemd-tmpfiles --create %{_tm
 %license LICENSE
 %{_libdir}/libblixard.so.*
 %{_libdir}/libblixard-client.so.*
+%{_libdir}/libblixard-node.so.*
 %{_libdir}/libblixard-core.so.*
 %{_libdir}/libblixard-os.so.*
 %{_libdir}/libblixard-placement.so.*

@@ -63,7 +63,7 @@ UNPLAIN = ("anew", "begins so", "in silence", "is to be had", "is told", "it goe
 PLAIN_IN = ("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md", "docs/", "include/",
             "lib/", "compat/", "cli/", "daemons/")
 
-C_DIRS = ("include", "lib", "compat", "cli", "daemons", "examples", "tests", "bench")
+C_DIRS = ("include", "lib", "compat", "cli", "daemons", "examples", "tests", "bench", "bindings/node/addon")
 SKIPPED_DIRS = {".git", "subprojects", "__pycache__"}
 
 faults = []
