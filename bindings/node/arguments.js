@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Checks the arguments of a program, and converts them for C.
 'use strict';
-const {C, constants, struct, koffi} = require('./native');
+const {addon, constants} = require('./addon');
 
 // C would end the text at a NUL, and then act on another path.
 function text(value) {
@@ -15,10 +15,17 @@ function optionalText(value) {
   return value === undefined || value === null ? null : text(value);
 }
 
-// A copy, because a transaction keeps it. A Buffer would take its whole pool to another thread.
+// A copy, because a transaction or a queued call keeps it.
 function bytes(value) {
-  const copy = new Uint8Array(Buffer.from(value));
-  return [copy, copy.length];
+  return Buffer.from(typeof value === 'string' ? value : Buffer.from(value));
+}
+
+/** For a revision or a lease. */
+function unsigned(value) {
+  if (typeof value !== 'bigint' && !Number.isFinite(value)) {
+    throw new TypeError('blixard: a revision or a lease must be a BigInt or a number');
+  }
+  return typeof value === 'bigint' ? value : BigInt(Math.trunc(value));
 }
 
 /** Takes milliseconds, or a text for the parser of the library. Infinity stays. */
@@ -30,28 +37,21 @@ function duration(value) {
   if (typeof value !== 'string') {
     throw new TypeError('blixard: a duration must be milliseconds, or a text such as "1h30m"');
   }
-  const [ret, error] = [[0], struct('blx_error')];
-  if (C.blx_parse_quantity(text(value), constants.BLX_QUANTITY_MS, 0, constants.BLX_FOREVER, ret,
-    null, error) < 0) {
+  const {error, result} = addon.parseDuration({text: text(value)});
+  if (error) {
     throw new TypeError(`blixard: the duration ${error.message}`);
   }
-  return Number(ret[0]);
+  return result;
 }
 
 function milliseconds(value) {
   return Math.max(0, Math.min(Math.ceil(duration(value)), constants.BLX_FOREVER));
 }
 
-function adviceOn(name, known) {
-  const [ret, error] = [[0], struct('blx_error')];
-  const names = koffi.as([...known, null], 'const char **');
-  for (const guess of [name, `${name}Ms`]) {
-    if (C.blx_parse_name(guess, names, ret, null) === 0) {
-      return `"${name}"; did you mean ${known[ret[0]]}?`;
-    }
-  }
-  C.blx_parse_name(name, names, ret, error);
-  return error.message;
+function adviceOn(name, names) {
+  const [plain, timed] = [name, `${name}Ms`].map((guess) => addon.parseName({text: guess, names}));
+  const index = plain.result ?? timed.result;
+  return index === undefined ? plain.error.message : `"${name}"; did you mean ${names[index]}?`;
 }
 
 /** Returns the options of a call, which must all be known. */
@@ -66,4 +66,4 @@ function options(call, given, known) {
   return given ?? {};
 }
 
-module.exports = {text, optionalText, bytes, duration, milliseconds, options};
+module.exports = {text, optionalText, bytes, unsigned, duration, milliseconds, options};

@@ -1,25 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 'use strict';
-const {C, copyText} = require('./native');
+const {addon} = require('./addon');
 
 /** A failure of the library. The second argument has the fields of a blx_error. */
 class BlixardError extends Error {
   constructor(code, {outcome = 0, revision = 0, message} = {}) {
-    super(message || copyText(C.blx_strerror(code)));
+    const described = addon.describeCode({code});
+    super(message || described.message);
     this.name = 'BlixardError';
-    this.code = copyText(C.blx_err_name(code));
+    this.code = described.name;
     this.outcome = ['none', 'not_applied'][outcome] ?? 'unknown';
     this.revision = BigInt(revision);
-    this.temporary = C.blx_err_is_temporary(code) !== 0;
+    this.temporary = described.temporary;
   }
 }
 
-/** Returns the result of a function that may be a negative code, or throws. */
-function checked(code, error) {
-  if (code < 0) {
-    throw new BlixardError(code, error);
+/** Returns the result of an answer of the addon, or throws its error. */
+function resultOf({error, result}) {
+  if (error) {
+    throw new BlixardError(error.code, error);
   }
-  return code;
+  return result;
 }
 
-module.exports = {BlixardError, checked};
+module.exports = {BlixardError, resultOf};

@@ -1,25 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 'use strict';
 const {setMaxListeners} = require('events');
-const {constants} = require('./native');
+const {constants} = require('./addon');
 const {BlixardError} = require('./error');
+const {call, lanes} = require('./waiting');
 
 function closedError(outcome) {
   return new BlixardError(constants.BLX_ECANCELED, {outcome, message: 'the handle is closed'});
 }
 
-/** Owns a pointer. It is freed once, after everything that depends on it. */
+/** Owns a pointer. It is freed once, after everything that depends on it, or at the end of this thread. */
 class Handle {
   #pointer;
-  #free;
+  #record;
+  #blocks;
   #parent;
   #closing;
   #children = new Set();
   #calls = new Set();
   #ending = new AbortController();
 
-  constructor(pointer, free, parent) {
-    [this.#pointer, this.#free, this.#parent] = [pointer, free, parent];
+  /** The first argument is the addon's result. blocks: the free takes a thread. */
+  constructor({pointer, record}, blocks, parent) {
+    [this.#pointer, this.#record, this.#blocks, this.#parent] = [pointer, record, blocks, parent];
     parent?.#children.add(this);
     setMaxListeners(0, this.#ending.signal);
   }
@@ -67,7 +70,8 @@ class Handle {
     }
     await Promise.allSettled(this.#calls);
     await closeChildren();
-    await this.#free(this.#pointer);
+    const free = () => call('free', {record: this.#record});
+    await (this.#blocks ? lanes.free.run(free) : free());
     this.#parent?.#children.delete(this);
   }
 }

@@ -181,7 +181,7 @@ export interface Client extends Handle {
 /** address is 'unix:PATH' or 'tls://HOST:PORT'; null: those in the credentials. */
 export function open(address: string | null, options?: OpenOptions): Promise<Client>;
 
-/** The whole C interface. Nothing here is safe: follow the rules of the headers. */
+/** The whole C interface, through koffi. Nothing here is safe: follow the rules of the headers. */
 export const native: {
   C: Record<string, (...args: any[]) => any>;
   constants: Record<string, number | string>;

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // libblixard for Node.js. Calls that wait return promises. README.md lists them.
 'use strict';
-const native = require('./native');
-const {text, optionalText, bytes, milliseconds, options: known} = require('./arguments');
-const {BlixardError, checked} = require('./error');
+const {constants} = require('./addon');
+const {text, optionalText, bytes, unsigned, milliseconds, options: known} = require('./arguments');
+const {BlixardError} = require('./error');
 const {Handle} = require('./handle');
 const {Lock, Waiters} = require('./lock');
-const {block, lanes, prepare, request} = require('./threads');
+const {textOf} = require('./results');
 const {runTrigger} = require('./trigger');
-const {Lane} = require('./waiting');
+const {Lane, call, lanes} = require('./waiting');
 const {Watch} = require('./watch');
-const {C, constants, struct, copyBytes, copyText} = native;
 
 const REQUESTS_MAX = 256; // of one client; the library refuses too many, so further ones queue here
 
@@ -20,145 +19,115 @@ const LOCK = ['timeoutMs', 'ttlMs', 'holder', 'fair', 'signal'];
 const TRIGGER = ['existing', 'ttlMs', 'waitMs', 'idleMs', 'holder', 'signal'];
 const OPEN = ['timeoutMs', 'credentials', 'otherCredentials', 'root', 'zone'];
 
-/** Copies a result, and frees it. */
-function consume(result, free, copy) {
-  try {
-    return copy();
-  } finally {
-    free(result);
-  }
-}
-
-/** Records guards and operations. Each commit builds its own blx_txn from them. */
+/** Records guards and operations. Each step gives its arguments when a commit needs them. */
 class Txn {
   steps = [];
 
-  #add(name, ...args) {
-    this.steps.push((txn) => C[`blx_txn_${name}`](txn, ...args));
+  #add(kind, path, data) {
+    this.steps.push(() => ({kind, path, data}));
     return this;
   }
 
-  ifAbsent(path) { return this.#add('if_absent', text(path)); }
-  ifExists(path) { return this.#add('if_exists', text(path)); }
-  ifValue(path, data) { return this.#add('if_value', text(path), ...bytes(data)); }
-  ifRevision(path, revision) { return this.#add('if_revision', text(path), revision); }
-  put(path, data) { return this.#add('put', text(path), ...bytes(data)); }
+  ifAbsent(path) { return this.#add('ifAbsent', text(path)); }
+  ifExists(path) { return this.#add('ifExists', text(path)); }
+  ifValue(path, data) { return this.#add('ifValue', text(path), bytes(data)); }
+  put(path, data) { return this.#add('put', text(path), bytes(data)); }
   delete(path) { return this.#add('delete', text(path)); }
-  deleteTree(path) { return this.#add('delete_tree', text(path)); }
+  deleteTree(path) { return this.#add('deleteTree', text(path)); }
   get(path) { return this.#add('get', text(path)); }
-  otherwise() { return this.#add('else'); }
+  otherwise() { return this.#add('otherwise'); }
+
+  ifRevision(path, revision) {
+    text(path);
+    this.steps.push(() => ({kind: 'ifRevision', path, revision: unsigned(revision)}));
+    return this;
+  }
 
   ifHeld(lock) {
     if (!(lock instanceof Lock)) {
       throw new TypeError('blixard: ifHeld() needs a lock');
     }
-    this.steps.push((txn) => C.blx_txn_if_held(txn, lock.handle));
+    this.steps.push(() => ({kind: 'ifHeld', lock: lock.handle}));
     return this;
   }
 }
 
-/** Copies the items of a list or of a transaction's result. */
-function items(result, prefix, type, copy) {
-  return Array.from({length: Number(C[`${prefix}_count`](result))}, (_, i) => {
-    const item = struct(type);
-    checked(C[`${prefix}_at`](result, i, item));
-    return copy(item);
-  });
-}
-
 /** For calls whose only option is the timeout. */
-function timeoutOf(call, options) {
-  return milliseconds(known(call, options, ['timeoutMs']).timeoutMs);
+function timeoutOf(method, options) {
+  return {timeoutMs: milliseconds(known(method, options, ['timeoutMs']).timeoutMs)};
 }
 
-function readOptionsOf(type, call, options) {
-  const {timeoutMs, local} = known(call, options, READ);
-  const consistency = local ? constants.BLX_READ_LOCAL : constants.BLX_READ_LINEARIZABLE;
-  return struct(type, {timeout_ms: milliseconds(timeoutMs), consistency});
+function readOf(method, path, options) {
+  const {timeoutMs, local} = known(method, options, READ);
+  return {path: text(path), timeoutMs: milliseconds(timeoutMs), local: Boolean(local)};
 }
 
-function putOptionsOf(call, options) {
-  const {timeoutMs, lease, ttlMs} = known(call, options, PUT);
-  return struct('blx_write_opts', {
-    timeout_ms: milliseconds(timeoutMs), lease_id: lease ?? 0, ttl_ms: milliseconds(ttlMs),
-  });
+function putOf(method, path, data, options) {
+  const {timeoutMs, lease, ttlMs} = known(method, options, PUT);
+  return {
+    path: text(path), data: bytes(data), timeoutMs: milliseconds(timeoutMs), lease: unsigned(lease ?? 0),
+    ttlMs: milliseconds(ttlMs),
+  };
 }
 
 class Client extends Handle {
   #requests = new Lane(REQUESTS_MAX);
   #waiters = new Waiters();
 
-  constructor(pointer) {
-    super(pointer, (client) => lanes.free.run(() => block('blx_client_free', client)));
+  constructor(opened) {
+    super(opened, true);
   }
 
-  #ask(name, args, convert = () => {}) {
-    return this.use(async (client) => convert(await this.#requests.run(() => request(name, client, ...args))));
+  #ask(name, args) {
+    return this.use((client) => this.#requests.run(() => call(name, {...args, client})));
   }
 
   async get(path, options) {
-    return this.#ask('blx_get', [text(path), readOptionsOf('blx_read_opts', 'get', options)], copyValue);
+    return this.#ask('get', readOf('get', path, options));
   }
 
   async list(path, options) {
-    const args = [text(path), readOptionsOf('blx_list_opts', 'list', options)];
-    return this.#ask('blx_list_children', args, copyList);
+    const {revision, entries} = await this.#ask('list', readOf('list', path, options));
+    return {revision, entries: entries.map((entry) => ({...entry, name: textOf(entry.name)}))};
   }
 
   async put(path, data, options) {
-    return this.#ask('blx_put', [text(path), ...bytes(data), putOptionsOf('put', options)], BigInt);
+    return this.#ask('put', putOf('put', path, data, options));
   }
 
   async putIfAbsent(path, data, options) {
-    const args = [text(path), ...bytes(data), putOptionsOf('putIfAbsent', options)];
-    return this.#ask('blx_put_if_absent', args, BigInt);
+    return this.#ask('put', {...putOf('putIfAbsent', path, data, options), absent: true});
   }
 
   async cas(path, expect, data, options) {
-    const args = [text(path), ...bytes(expect), ...bytes(data), putOptionsOf('cas', options)];
-    return this.#ask('blx_cas', args, BigInt);
+    return this.#ask('put', {...putOf('cas', path, data, options), expect: bytes(expect)});
   }
 
   async casRevision(path, revision, data, options) {
-    const args = [text(path), revision, ...bytes(data), putOptionsOf('casRevision', options)];
-    return this.#ask('blx_cas_revision', args, BigInt);
-  }
-
-  #delete(call, path, options, flags) {
-    const opts = struct('blx_write_opts', {timeout_ms: timeoutOf(call, options), flags});
-    return this.#ask('blx_delete', [text(path), opts], BigInt);
+    return this.#ask('put', {...putOf('casRevision', path, data, options), revision: unsigned(revision)});
   }
 
   async delete(path, options) {
-    return this.#delete('delete', path, options, 0);
+    return this.#ask('delete', {...timeoutOf('delete', options), path: text(path)});
   }
 
   async deleteTree(path, options) {
-    return this.#delete('deleteTree', path, options, constants.BLX_DELETE_TREE);
+    return this.#ask('delete', {...timeoutOf('deleteTree', options), path: text(path), tree: true});
   }
 
-  async commit({steps}, options) {
-    const opts = struct('blx_write_opts', {timeout_ms: timeoutOf('commit', options)});
-    const ret = [null];
-    checked(C.blx_txn_create(ret), {outcome: constants.BLX_OUTCOME_NOT_APPLIED});
-    const [txn] = ret;
-    try {
-      // The library remembers an error while building, and the commit returns it.
-      steps.forEach((step) => step(txn));
-      return await this.#ask('blx_txn_commit', [txn, opts], copyTxnResult);
-    } finally {
-      C.blx_txn_free(txn);
-    }
+  /** A lock may be closed while the commit is queued, so its pointer is read only at the call. */
+  async commit(txn, options) {
+    const [args, steps] = [timeoutOf('commit', options), [...txn.steps]];
+    return this.use((client) =>
+      this.#requests.run(() => call('commit', {...args, client, steps: steps.map((step) => step())})));
   }
 
   async watch(pattern, options) {
     const {timeoutMs, from, existing} = known('watch', options, ['timeoutMs', 'from', 'existing']);
-    const args = [text(pattern), struct('blx_watch_opts', {
-      timeout_ms: milliseconds(timeoutMs), from_revision: from ?? 0,
-      flags: existing ? constants.BLX_WATCH_INITIAL : 0,
-    })];
-    return this.use(async (client) =>
-      new Watch(await lanes.open.run(() => block('blx_watch_open', client, ...args)), this));
+    const args = {
+      pattern: text(pattern), timeoutMs: milliseconds(timeoutMs), from: unsigned(from ?? 0), existing: Boolean(existing),
+    };
+    return this.use(async (client) => new Watch(await lanes.open.run(() => call('watch', {...args, client})), this));
   }
 
   async trigger(name, pattern, handler, options) {
@@ -166,96 +135,71 @@ class Client extends Handle {
     if (typeof handler !== 'function') {
       throw new TypeError('blixard: trigger(): the handler must be a function');
     }
-    const fields = {
-      flags: existing ? constants.BLX_WATCH_INITIAL : 0, ttl_ms: milliseconds(ttlMs),
-      wait_ms: milliseconds(waitMs), idle_ms: milliseconds(idleMs), holder: optionalText(holder),
+    const args = {
+      name: text(name), pattern: text(pattern), existing: Boolean(existing), ttlMs: milliseconds(ttlMs),
+      waitMs: milliseconds(waitMs), idleMs: milliseconds(idleMs), holder: optionalText(holder),
     };
-    return this.use((client, closing) =>
-      runTrigger(client, text(name), text(pattern), handler, fields, signal, closing));
+    return this.use((client, closing) => runTrigger({...args, client}, handler, signal, closing));
   }
 
   async removeTrigger(name, options) {
-    const args = [text(name), timeoutOf('removeTrigger', options)];
-    await this.use((client) => lanes.open.run(() => block('blx_trigger_remove', client, ...args)));
+    const args = {...timeoutOf('removeTrigger', options), name: text(name)};
+    await this.use((client) => lanes.open.run(() => call('removeTrigger', {...args, client})));
   }
 
   async grant(ttlMs, options) {
-    return this.#ask('blx_lease_grant', [milliseconds(ttlMs), null, timeoutOf('grant', options)], BigInt);
+    return this.#ask('grant', {...timeoutOf('grant', options), ttlMs: milliseconds(ttlMs)});
   }
 
   async renew(lease, options) {
-    return this.#ask('blx_lease_renew', [lease, timeoutOf('renew', options)]);
+    await this.#ask('renew', {...timeoutOf('renew', options), lease: unsigned(lease)});
   }
 
   async revoke(lease, options) {
-    return this.#ask('blx_lease_revoke', [lease, timeoutOf('revoke', options)]);
+    await this.#ask('revoke', {...timeoutOf('revoke', options), lease: unsigned(lease)});
   }
 
-  #acquire(path, call, options) {
+  #acquire(path, claim, options) {
     return this.use(async (client, closing) =>
-      new Lock(await this.#waiters.acquire(client, path, call, options, closing), this));
+      new Lock(await this.#waiters.acquire(client, path, claim, options, closing), this));
   }
 
   async lock(name, options) {
-    return this.#acquire(`/:locks/${text(name)}`, ['blx_lock_acquire', name], known('lock', options, LOCK));
+    return this.#acquire(`/:locks/${text(name)}`, {name}, known('lock', options, LOCK));
   }
 
   async elect(name, data, options) {
-    const call = ['blx_elect', text(name), ...bytes(data)];
-    return this.#acquire(`/:elections/${name}`, call, known('elect', options, LOCK));
+    return this.#acquire(`/:elections/${text(name)}`, {name, data: bytes(data)}, known('elect', options, LOCK));
   }
 
   async elected(name, options) {
-    const args = [`/:elections/${text(name)}`, readOptionsOf('blx_read_opts', 'elected', options)];
-    return this.#ask('blx_get', args, copyValue).catch((error) => {
+    return this.#ask('get', readOf('elected', `/:elections/${text(name)}`, options)).catch((error) => {
       const hasOnlyWaiters = error.code === 'BLX_ENOVALUE';
       throw hasOnlyWaiters ? new BlixardError(constants.BLX_ENOENT, {message: `${name}: nobody is elected`}) : error;
     });
   }
 
   async status(options) {
-    return this.#ask('blx_status', [timeoutOf('status', options)], JSON.parse);
+    return JSON.parse(await this.#ask('status', timeoutOf('status', options)));
   }
-}
-
-function copyValue(value) {
-  return consume(value, C.blx_value_free, () => ({
-    data: copyBytes(C.blx_value_data(value), C.blx_value_len(value)),
-    revision: BigInt(C.blx_value_revision(value)),
-    version: BigInt(C.blx_value_version(value)),
-  }));
-}
-
-function copyList(list) {
-  return consume(list, C.blx_list_free, () => ({
-    revision: BigInt(C.blx_list_revision(list)),
-    entries: items(list, 'blx_list', 'blx_list_entry', (entry) => ({
-      name: copyText(entry.name),
-      data: entry.has_value ? copyBytes(entry.value, entry.value_len) : null,
-      revision: BigInt(entry.revision),
-    })),
-  }));
-}
-
-function copyTxnResult(result) {
-  return consume(result, C.blx_txn_result_free, () => ({
-    succeeded: C.blx_txn_result_succeeded(result) !== 0,
-    revision: BigInt(C.blx_txn_result_revision(result)),
-    results: items(result, 'blx_txn_result', 'blx_txn_op_result', (op) => ({
-      existed: op.existed === 1,
-      data: op.value ? copyBytes(op.value, op.value_len) : null,
-    })),
-  }));
 }
 
 async function open(address, options) {
   const {timeoutMs, credentials, otherCredentials, root, zone} = known('open', options, OPEN);
-  const args = [optionalText(address), struct('blx_client_opts', {
-    connect_timeout_ms: milliseconds(timeoutMs), credentials: optionalText(credentials),
-    other_credentials: optionalText(otherCredentials), root: optionalText(root), zone: optionalText(zone),
-  })];
-  prepare();
-  return new Client(await lanes.open.run(() => block('blx_client_open', ...args)));
+  const args = {
+    address: optionalText(address), timeoutMs: milliseconds(timeoutMs), credentials: optionalText(credentials),
+    otherCredentials: optionalText(otherCredentials), root: optionalText(root), zone: optionalText(zone),
+  };
+  return new Client(await lanes.open.run(() => call('open', args)));
+}
+
+// Each property loads what it needs at its first use.
+const native = {};
+for (const name of ['api', 'constants']) {
+  Object.defineProperty(native, name, {enumerable: true, get: () => require('./api')[name]});
+}
+for (const name of ['C', 'library', 'struct', 'copyBytes', 'copyEvent', 'copyText', 'koffi']) {
+  Object.defineProperty(native, name, {enumerable: true, get: () => require('./native')[name]});
 }
 
 module.exports = {open, Txn, BlixardError, native};

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Locks and elections. The library acquires and renews them. Its call blocks, so a waiter first
-// watches in node's loop until the lock is free, and only then takes a worker.
+// watches in node's loop until the lock is free, and only then takes a thread.
 'use strict';
-const {C, constants, struct, copyBytes, copyText, koffi} = require('./native');
+const {addon, constants, keepAlive} = require('./addon');
 const {duration, milliseconds, optionalText} = require('./arguments');
-const {BlixardError, checked} = require('./error');
+const {BlixardError} = require('./error');
 const {Handle} = require('./handle');
-const {block, lanes, request} = require('./threads');
-const {TIMER_MAX_MS, Lane, onAbort, withStopFd} = require('./waiting');
+const {textOf} = require('./results');
+const {TIMER_MAX_MS, Lane, Poll, call, lanes, onAbort} = require('./waiting');
 const {Watch} = require('./watch');
 
 const ATTEMPT_MS = 5000;
@@ -19,36 +19,35 @@ class Lock extends Handle {
   #ended = new AbortController();
   #poll;
 
-  constructor(pointer, client) {
-    super(pointer, (lock) => lanes.free.run(() => block('blx_lock_free', lock)), client);
-    this.fence = BigInt(C.blx_lock_fence(pointer));
-    this.path = copyText(C.blx_lock_path(pointer));
+  constructor(acquired, client) {
+    super(acquired, true, client);
+    this.#poll = new Poll(acquired.record, () => this.signal);
+    this.fence = acquired.fence;
+    this.path = textOf(acquired.path);
   }
 
   get leftMs() {
-    return this.isClosed ? 0 : C.blx_lock_left_ms(this.handle);
+    return this.isClosed ? 0 : addon.lockLeftMs({lock: this.handle});
   }
 
   get signal() {
-    const lose = () => this.#end(constants.BLX_ECONFLICT, 'lost');
     if (this.leftMs === 0) {
-      lose();
-    } else if (!this.#poll && !this.#ended.signal.aborted) {
-      this.#poll = koffi.node.poll(checked(C.blx_lock_fd(this.handle)), {readable: true}, lose);
-      this.#poll.unref();
+      this.#end(constants.BLX_ECONFLICT, 'lost');
+    } else if (!this.#ended.signal.aborted) {
+      this.#poll.arm();
     }
     return this.#ended.signal;
   }
 
   async waitLost() {
     const {signal} = this;
-    this.#poll?.ref();
+    const release = keepAlive();
     await new Promise((resolve) => onAbort(signal, resolve));
+    release();
   }
 
   #end(code, cause) {
-    this.#poll?.close();
-    this.#poll = undefined;
+    this.#poll.close();
     if (!this.#ended.signal.aborted) {
       this.#ended.abort(new BlixardError(code, {message: `the lock ${this.path} is ${cause}`}));
     }
@@ -66,18 +65,15 @@ class Waiter {
   #stop = new AbortController();
   #holder; // the last one seen
 
-  /** call is the name of the C function, and its arguments between the client and the options. */
-  constructor(client, path, call, {timeoutMs, ttlMs, holder, fair, signal}) {
-    Object.assign(this, {client, path, call, fair, signal});
+  /** claim has the name, and for an election the data. */
+  constructor(client, path, claim, {timeoutMs, ttlMs, holder, fair, signal}) {
+    Object.assign(this, {client, path, fair, signal});
     this.timeoutMs = duration(timeoutMs) || constants.BLX_TIMEOUT_DEFAULT_MS;
     this.deadline = performance.now() + this.timeoutMs;
-    this.fields = {
-      ttl_ms: milliseconds(ttlMs), holder: optionalText(holder),
-      flags: fair ? constants.BLX_LOCK_FAIR : 0,
-    };
+    this.args = {...claim, client, ttlMs: milliseconds(ttlMs), holder: optionalText(holder), fair: Boolean(fair)};
   }
 
-  /** Returns the pointer of the lock. The waiters of one queue take turns, in order. */
+  /** Returns the lock of the addon. The waiters of one queue take turns, in order. */
   async acquire(queue, closing) {
     this.signal?.throwIfAborted();
     const forgets = [this.signal, closing].map(
@@ -98,19 +94,16 @@ class Waiter {
     const {data, revision} = this.#holder ?? {};
     const by = data?.length > 0 ? ` by "${data.subarray(0, 100)}",` : '';
     const cause = data ? `it is held${by} since revision ${revision}` : 'timed out';
-    return new BlixardError(constants.BLX_ETIMEOUT, {outcome: NOT_APPLIED, message: `lock ${this.call[1]}: ${cause}`});
+    return new BlixardError(constants.BLX_ETIMEOUT, {outcome: NOT_APPLIED, message: `lock ${this.args.name}: ${cause}`});
   }
 
-  #call(ms, fd) {
-    const [name, ...args] = this.call;
-    const timeout = Math.max(1, milliseconds(ms));
-    return block(name, this.client, ...args,
-      struct('blx_lease_opts', {...this.fields, timeout_ms: timeout, stop_fd: fd}));
+  #call(ms, other) {
+    return call('acquire', {...this.args, timeoutMs: Math.max(1, milliseconds(ms))}, [this.signal, other]);
   }
 
-  /** The library keeps the place in the cluster's queue, so this wait needs its worker. */
+  /** The library keeps the place in the cluster's queue, so this wait needs its thread. */
   #queue(closing) {
-    return withStopFd([this.signal, closing], (fd) => this.#call(this.deadline - performance.now(), fd));
+    return this.#call(this.deadline - performance.now(), closing);
   }
 
   async #race() {
@@ -129,33 +122,26 @@ class Waiter {
     }
   }
 
-  /** A waiter that has lost the race gives its worker back. */
-  #attempt() {
-    return withStopFd([this.signal], async (fd, stop) => {
-      let check;
-      const timer = setInterval(() => {
-        check ??= this.#isHeld().then((isHeld) => isHeld && stop(), () => {}).then(() => (check = undefined));
-      }, LOST_RACE_CHECK_MS);
-      try {
-        return await this.#call(Math.min(this.timeoutMs, ATTEMPT_MS), fd);
-      } finally {
-        clearInterval(timer);
-        await check;
-      }
-    });
+  /** A waiter that has lost the race gives its thread back. */
+  async #attempt() {
+    const lost = new AbortController();
+    let check;
+    const timer = setInterval(() => {
+      check ??= this.#isHeld().then((isHeld) => isHeld && lost.abort(), () => {}).then(() => (check = undefined));
+    }, LOST_RACE_CHECK_MS);
+    try {
+      return await this.#call(Math.min(this.timeoutMs, ATTEMPT_MS), lost.signal);
+    } finally {
+      clearInterval(timer);
+      await check;
+    }
   }
 
   /** After a lasting error, such as a wrong name, the attempt reports the cause. */
   async #isHeld() {
-    const opts = struct('blx_read_opts', {
-      consistency: constants.BLX_READ_LINEARIZABLE,
-      timeout_ms: Math.max(1, milliseconds(Math.min(this.timeoutMs, ATTEMPT_MS))),
-    });
+    const timeoutMs = Math.max(1, milliseconds(Math.min(this.timeoutMs, ATTEMPT_MS)));
     try {
-      const value = await request('blx_get', this.client, this.path, opts);
-      const data = copyBytes(C.blx_value_data(value), C.blx_value_len(value));
-      this.#holder = {data, revision: BigInt(C.blx_value_revision(value))};
-      C.blx_value_free(value);
+      this.#holder = await call('get', {client: this.client, path: this.path, timeoutMs});
       return true;
     } catch (error) {
       if (error.temporary && error.code !== 'BLX_ETIMEOUT' && error.code !== 'BLX_EBUSY') {
@@ -168,10 +154,8 @@ class Waiter {
   /** Waits until the holder's value changes. With a first revision, the watch opens at once. */
   async #change() {
     this.#stop.signal.throwIfAborted();
-    const [ret, error] = [[null], struct('blx_error')];
-    const opts = struct('blx_watch_opts', {from_revision: this.#holder.revision + 1n});
-    checked(C.blx_watch_open(this.client, this.path, opts, ret, error), error);
-    const watch = new Watch(ret[0]);
+    const from = this.#holder.revision + 1n;
+    const watch = new Watch(await call('watch', {client: this.client, pattern: this.path, from}));
     const forget = onAbort(this.#stop.signal, () => watch.close());
     try {
       await watch.next(RECHECK_MS);
@@ -190,8 +174,8 @@ class Waiter {
 class Waiters {
   #queues = new Map();
 
-  async acquire(client, path, call, options, closing) {
-    const waiter = new Waiter(client, path, call, options);
+  async acquire(client, path, claim, options, closing) {
+    const waiter = new Waiter(client, path, claim, options);
     const queue = this.#queues.get(path) ?? new Lane(1);
     this.#queues.set(path, queue);
     try {

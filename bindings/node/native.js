@@ -1,24 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// The C interface of libblixard, declared to koffi from api.json when this module loads.
+// The C interface of libblixard, declared to koffi from api.json when this module loads. The
+// rest of the package does without it: koffi aborts the process if its worker is terminated.
 'use strict';
-const fs = require('fs');
 const koffi = require('koffi');
+const {library: file} = require('./addon');
+const {api, constants} = require('./api');
+const {eventOf, textOf} = require('./results');
 
-// A package has its own file, from its script "prepare". The others are of the development package.
-const places = [`${__dirname}/api.json`, '/usr/local/share/blixard/api.json', '/usr/share/blixard/api.json'];
-const source = process.env.BLIXARD_API_JSON ?? places.find(fs.existsSync);
-if (source === undefined) {
-  throw new Error(`blixard: api.json is not at ${places.join(' or ')}; ` +
-    'let npm run the script "prepare" of this package, or set BLIXARD_API_JSON');
-}
-const api = JSON.parse(fs.readFileSync(source, 'utf8'));
 const structs = new Map(api.structs.map((item) => [item.name, item]));
 const callbacks = new Set(api.callbacks.map((item) => item.name));
-const constants = Object.fromEntries(
-  [...api.constants, ...api.enums.flatMap((item) => item.values)].map((c) => [c.name, c.value]));
 
 // deep: node exports its own libuv and OpenSSL, and the library must not bind to these.
-const library = koffi.load(process.env.BLIXARD_LIBRARY ?? 'libblixard-client.so.0', {deep: true});
+const library = koffi.load(file, {deep: true});
 
 // koffi copies a text to the library. Texts from it stay pointers, for copyText().
 function typeOf(variable, isInput) {
@@ -69,24 +62,22 @@ function copyBytes(pointer, len) {
   return Number(len) === 0 ? Buffer.alloc(0) : Buffer.from(koffi.decode(pointer, 'uint8_t', Number(len)));
 }
 
-/** If the text is not UTF-8, its upper bytes become %XX, which in a path means the same bytes. */
+function bytesOfText(pointer) {
+  let len = 0;
+  while (pointer && koffi.decode.uint8(pointer + BigInt(len)) !== 0) {
+    len++;
+  }
+  return copyBytes(pointer, len);
+}
+
 function copyText(pointer) {
   const decoded = koffi.decode.string(pointer);
-  if (!decoded.includes('\ufffd')) {
-    return decoded;
-  }
-  let escaped = '';
-  for (let byte; (byte = koffi.decode.uint8(pointer++)) !== 0;) {
-    escaped += byte < 0x80 ? String.fromCharCode(byte) : `%${byte.toString(16).toUpperCase()}`;
-  }
-  return escaped;
+  return decoded.includes('\ufffd') ? textOf(bytesOfText(pointer)) : decoded;
 }
 
 function copyEvent({kind, path, value, value_len: len, revision}) {
-  const name = ['put', 'delete', 'synced', 'compacted'].find(
-    (other) => constants[`BLX_EVENT_${other.toUpperCase()}`] === kind);
-  const data = name === 'put' ? copyBytes(value, len) : null;
-  return {kind: name, path: path ? copyText(path) : '', data, revision: BigInt(revision)};
+  const data = kind === constants.BLX_EVENT_PUT ? copyBytes(value, len) : null;
+  return eventOf({kind, path: bytesOfText(path), data, revision: BigInt(revision)});
 }
 
 module.exports = {C, api, constants, library, struct, copyBytes, copyEvent, copyText, koffi};

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Waiting in node's loop, and ending waits.
 'use strict';
-const {constants, library, koffi} = require('./native');
-const {BlixardError} = require('./error');
-const fs = require('fs');
+const {addon, readers, start} = require('./addon');
+const {BlixardError, resultOf} = require('./error');
 
 const TIMER_MAX_MS = 2 ** 31 - 1;
+const SHORT_CALLS_MAX = 4;
 
 /** Calls the listener once if the signal is or gets aborted. Returns a function that undoes this. */
 function onAbort(signal, listener) {
@@ -62,64 +62,49 @@ class Lane {
   }
 }
 
-/** Waits for a descriptor of the library to be readable, without a thread. */
-class Poll {
-  #handle;
-  #waiters = new Set();
+// Calls that block each take a thread. Each kind has its own limit, so that a release never waits
+// for an acquisition.
+const lanes = Object.fromEntries(['open', 'acquire', 'free'].map((name) => [name, new Lane(SHORT_CALLS_MAX)]));
 
-  #wake = () => {
-    this.#handle?.stop();
-    this.#waiters.forEach((wake) => wake());
-  };
-
-  /** Also returns after that time, at close(), and when another waiter returns. */
-  wait(fd, ms) {
-    if (this.#handle === undefined) {
-      this.#handle = koffi.node.poll(fd, {readable: true}, this.#wake);
-    } else {
-      this.#handle.start({readable: true}, this.#wake);
-    }
-    return new Promise((resolve) => {
-      const wake = () => {
-        clearTimeout(timer);
-        this.#waiters.delete(wake);
-        resolve();
-      };
-      const timer = setTimeout(this.#wake, Math.min(ms, TIMER_MAX_MS));
-      this.#waiters.add(wake);
-    });
-  }
-
-  close() {
-    this.#wake();
-    this.#handle?.close();
-    this.#handle = undefined;
-  }
-}
-
-const atExit = new Set();
-// node waits for its workers before it exits, and cannot interrupt a call of C.
-process.on('exit', () => atExit.forEach((end) => end()));
-
-let eventfd;
-
-/** Runs work(fd, stop). stop(), the signals and the exit make the stop_fd readable. */
-async function withStopFd(signals, work) {
-  eventfd ??= {open: library.func('int eventfd(uint32_t, int)'), close: library.func('int close(int)')};
-  const fd = eventfd.open(0, 0o2000000); // EFD_CLOEXEC
-  if (fd < 0) {
-    throw new BlixardError(constants.BLX_EBUSY, {message: 'out of file descriptors'});
-  }
-  const stop = () => atExit.has(stop) && fs.writeSync(fd, new BigUint64Array([1n]));
-  atExit.add(stop);
-  const forgets = signals.map((signal) => onAbort(signal, stop));
+/** Returns the result of a call that has started. The signals end its wait with BLX_ECANCELED. */
+async function finish({id, answer}, signals) {
+  const forgets = signals.map((signal) => onAbort(signal, () => addon.stop({id})));
   try {
-    return await work(fd, stop);
+    return resultOf(await answer);
   } finally {
     forgets.forEach((forget) => forget());
-    atExit.delete(stop);
-    eventfd.close(fd);
   }
 }
 
-module.exports = {TIMER_MAX_MS, Lane, Poll, atExit, onAbort, withStopFd};
+function call(name, args, signals = []) {
+  return finish(start(name, args), signals);
+}
+
+/** Calls the listener soon after the descriptor of a watch or a lock is readable, and maybe before.
+ * That does not keep the process alive. */
+class Poll {
+  #record;
+  #listener;
+
+  constructor(record, listener) {
+    [this.#record, this.#listener] = [record, listener];
+  }
+
+  /** For one call of the listener. */
+  arm() {
+    const code = addon.awaitReadable({record: this.#record});
+    if (code < 0) {
+      throw new BlixardError(code);
+    }
+    readers.set(this.#record, this.#listener);
+  }
+
+  /** A later handle may get the same record. */
+  close() {
+    if (readers.get(this.#record) === this.#listener) {
+      readers.delete(this.#record);
+    }
+  }
+}
+
+module.exports = {TIMER_MAX_MS, Lane, Poll, call, finish, lanes, onAbort};

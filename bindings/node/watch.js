@@ -1,35 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
 'use strict';
-const {C, constants, struct, copyEvent} = require('./native');
+const {addon, constants} = require('./addon');
 const {duration} = require('./arguments');
-const {BlixardError, checked} = require('./error');
+const {BlixardError} = require('./error');
 const {Handle} = require('./handle');
-const {Poll} = require('./waiting');
+const {eventOf} = require('./results');
+const {TIMER_MAX_MS, Poll} = require('./waiting');
 
-/** Waits for its descriptor in node's loop, so that it occupies no thread. */
+/** Waits for its descriptor, so that it occupies no thread. */
 class Watch extends Handle {
-  #poll = new Poll();
+  #poll;
+  #waiters = new Set();
+  #wake = () => this.#waiters.forEach((wake) => wake());
 
-  constructor(pointer, client) {
-    super(pointer, C.blx_watch_free, client);
+  constructor(opened, client) {
+    super(opened, false, client);
+    this.#poll = new Poll(opened.record, this.#wake);
   }
 
   async next(timeoutMs = Infinity) {
     const deadline = performance.now() + duration(timeoutMs);
     for (;;) {
-      const [event, error] = [struct('blx_event'), struct('blx_error')];
-      const code = C.blx_watch_next(this.handle, 0, event, error);
-      if (code === 0 && event.kind === constants.BLX_EVENT_COMPACTED) {
+      const {error, result: event} = addon.nextEvent({watch: this.handle});
+      if (event?.kind === constants.BLX_EVENT_COMPACTED) {
         throw new BlixardError(constants.BLX_ECOMPACTED, {revision: event.revision});
       }
-      if (code === 0) {
-        return copyEvent(event);
+      if (event) {
+        return eventOf(event);
       }
-      if (code !== constants.BLX_ETIMEOUT || performance.now() >= deadline) {
-        throw new BlixardError(code, error);
+      if (error.code !== constants.BLX_ETIMEOUT || performance.now() >= deadline) {
+        throw new BlixardError(error.code, error);
       }
-      await this.#poll.wait(checked(C.blx_watch_fd(this.handle)), deadline - performance.now());
+      await this.#wait(deadline - performance.now());
     }
+  }
+
+  /** Also returns after that time, at close(), and when another waiter returns. */
+  #wait(ms) {
+    this.#poll.arm();
+    return new Promise((resolve) => {
+      const wake = () => {
+        clearTimeout(timer);
+        this.#waiters.delete(wake);
+        resolve();
+      };
+      const timer = setTimeout(this.#wake, Math.min(ms, TIMER_MAX_MS));
+      this.#waiters.add(wake);
+    });
   }
 
   async *[Symbol.asyncIterator]() {
@@ -48,6 +65,7 @@ class Watch extends Handle {
 
   close() {
     this.#poll.close();
+    this.#wake();
     return super.close();
   }
 }

@@ -25,12 +25,24 @@ async function watchesOutnumberTheWorkerThreads(client) {
   assert.deepEqual((await events).map((event) => event.revision), Array(16).fill(revision));
 }
 
-async function callsBeyondTheLimitOfKoffiQueue(client) {
+async function callsBeyondTheLimitOfAClientQueue(client) {
   await client.put('/node/many', 'one');
 
   const values = await Promise.all(Array.from({length: 600}, () => client.get('/node/many', {local: true})));
 
   assert.ok(values.every((value) => `${value.data}` === 'one'));
+}
+
+// The addon takes a missing argument for zero, which would be another condition.
+async function aRevisionThatIsNoNumberIsRefused(client) {
+  for (const revision of [undefined, null, '0', NaN]) {
+    await assert.rejects(client.casRevision('/node/typed', revision, 'one'), TypeError);
+    await assert.rejects(client.commit(new blixard.Txn().ifRevision('/node/typed', revision)), TypeError);
+  }
+  await assert.rejects(client.cas('/node/typed', '', 'one'), {code: 'BLX_ECONFLICT'});
+  await client.casRevision('/node/typed', 0, '');
+  await client.cas('/node/typed', '', new Uint8Array([1, 2, 3]).subarray(1));
+  assert.deepEqual((await client.get('/node/typed')).data, Buffer.from([2, 3]));
 }
 
 // The ids are random, so half of them have the highest bit.
@@ -106,8 +118,9 @@ async function closeMayComeAtAnyTurnOfTheCalls() {
 process.exitCode = 1;
 (async () => {
   for (const test of [pathsAreNeitherCutNorChanged, watchesOutnumberTheWorkerThreads,
-    callsBeyondTheLimitOfKoffiQueue, closeEndsWhatDependsOnTheClient, aListenerMayCloseWhatIsBeingClosed,
-    aListenerMayCloseTheClientOfALostLock, closeMayComeAtAnyTurnOfTheCalls, theIdsOfLeasesHaveNoSign]) {
+    callsBeyondTheLimitOfAClientQueue, closeEndsWhatDependsOnTheClient, aListenerMayCloseWhatIsBeingClosed,
+    aListenerMayCloseTheClientOfALostLock, closeMayComeAtAnyTurnOfTheCalls, theIdsOfLeasesHaveNoSign,
+    aRevisionThatIsNoNumberIsRefused]) {
     const client = await blixard.open(process.env.BLIXARD_ADDRESS);
     await test(client);
     await client.close();

@@ -136,6 +136,7 @@ def node():
         run(npm, "install", source, cwd=app)
         assert any(app.glob("node_modules/blixard/**/api.json"))
         assert "put /app/port" in run(node, "readme.js", cwd=app)
+        run(node, "-e", "require('blixard').native.C.blx_version()", cwd=app)
         run(node, "module.mjs", cwd=app)
         # One project has the types of node, and the other has none.
         types = ["--lib", "es2020"] if name == "git" else [

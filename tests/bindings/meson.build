@@ -38,7 +38,7 @@ test('bindings-python-owners', with_member,
 foreach language : ['python', 'node', 'rust', 'go', 'lua']
   test('bindings-installed-' + language, with_member,
     args: [command_and_client, python3.full_path(), files('installed.py'), language, meson.project_build_root()],
-    depends: [link_blixard, api_json, with_sim ? lib_blixard_sim : []],
+    depends: [link_blixard, node_addon, api_json, with_sim ? lib_blixard_sim : []],
     suite: language == 'python' ? 'bindings' : ['bindings', 'all'], timeout: 300)
 endforeach
 
@@ -75,10 +75,18 @@ endif
 
 node = [files('node.sh'), api_json]
 interpreters += ['--', 'node', node, files('interpreter.js')]
+interpreter_depends += node_addon
 test('bindings-node', with_member, args: [command_and_client, node, files('handles.js')],
-  suite: ['bindings', 'all'], timeout: 120)
+  depends: node_addon, suite: 'bindings', timeout: 120)
 test('bindings-node-waiting', with_member, args: [command_and_client, node, files('waiting.js')],
-  suite: ['bindings', 'all'], is_parallel: false, timeout: 180)
+  depends: node_addon, suite: ['bindings', 'all'], is_parallel: false, timeout: 180)
+test('bindings-node-native', with_member, args: [command_and_client, node, files('native.js')],
+  depends: node_addon, suite: ['bindings', 'all'], timeout: 120)
+foreach name, arguments : {'': ['15'], '-ends': ['250'], '-terminations': ['1000', 'terminate']}
+  test('bindings-node-workers' + name, with_member, args: [command_and_client, node, files('workers.js'), arguments],
+    depends: node_addon, suite: name == '' ? 'bindings' : ['bindings', 'all'], timeout: name == '' ? 240 : 1800)
+endforeach
+test('bindings-node-api', find_program('napi.sh'), args: cc.cmd_array(), suite: ['bindings', 'all'])
 
 go = find_program('go', required: false)
 if go.found() and not meson.is_cross_build()
