@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""test_python_owners.py WHEEL [TEST...]: the end of a thread or of an interpreter harms no process, and frees its locks.
+"""test_python_owners.py WHEEL [TEST...]: the end of a thread or an interpreter frees its locks, and never crashes.
 
 with_member.sh runs it. Each test is a program of its own, in this Python.
 """
