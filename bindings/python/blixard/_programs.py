@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """The requests that send a program to a node, and that run a command inside a service."""
-import contextlib
 import ctypes
 import os
 from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import BinaryIO
 
 from . import ffi
 from ._convert import Data, Duration, File, data, ms, optional, text, texts, words
@@ -34,15 +34,17 @@ def upload(name: str, path: File, node: str | None, timeout: Duration | None) ->
     return Request(run, refused=WRITE, waits=True)
 
 
+def _memory_file() -> BinaryIO:
+    return open(os.memfd_create("blixard-exec"), "r+b")
+
+
 def execute(name: str, command: Sequence[str], given: Data, timeout: Duration | None) -> Request[ExecResult]:
     arguments = text(name), texts([*words(command), None])
     content, timeout_ms = data(given)[0], ms(timeout)
 
     def run(client: int) -> ExecResult:
         # Unlike pipes, files in memory need no second thread to fill and to empty them.
-        with contextlib.ExitStack() as stack:
-            stdin, stdout, stderr = (stack.enter_context(open(os.memfd_create("blixard-exec"), "r+b"))
-                                     for _ in range(3))
+        with _memory_file() as stdin, _memory_file() as stdout, _memory_file() as stderr:
             stdin.write(content)
             stdin.seek(0)
             opts = ffi.blx_exec_opts(timeout_ms=timeout_ms, input_fd=stdin.fileno(), output_fd=stdout.fileno(),
