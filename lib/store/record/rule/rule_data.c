@@ -108,10 +108,9 @@ int blx__rule_check_not_part(const struct change *change, const char *unit)
 {
 	char holder[BLX_NAME_SIZE];
 	char why[WHY_SIZE];
-	int rv = has_version(change)
-			 ? blx__services_scan(change->tree, "\"parts\"", strlen("\"parts\""),
-				   change->item, has_part, (void *)&unit, holder)
-			 : BLX_ENOENT;
+	int rv = has_version(change) ? blx__services_scan(change->tree, unit, strlen(unit),
+					       change->item, has_part, (void *)&unit, holder)
+				     : BLX_ENOENT;
 
 	if (rv != 0) {
 		return rv == BLX_ENOENT ? 0 : rv;
@@ -124,11 +123,12 @@ static int check_part(const struct change *change, const char *part)
 {
 	char holder[BLX_NAME_SIZE];
 	char why[WHY_SIZE];
-	int rv = blx__unit_holder(change->tree, "", part, blx__manager_is, change->item, holder);
+	int rv;
 
-	if (change->units != NULL) {
-		(void)blx__unit_filter_claim(change->units, part);
+	if (change->units != NULL && !blx__unit_filter_claim(change->units, part)) {
+		return 0;
 	}
+	rv = blx__unit_holder(change->tree, "", part, blx__manager_is, change->item, holder);
 	if (rv != 0) {
 		return rv == BLX_ENOENT ? blx__rule_check_not_part(change, part) : rv;
 	}
@@ -157,9 +157,14 @@ static int check_directory(const struct change *change, const struct blx__servic
 	struct rivalry rivalry = {.own = after};
 	char holder[BLX_NAME_SIZE];
 	char why[WHY_SIZE];
-	int rv = blx__services_scan(change->tree, "\"path\"", strlen("\"path\""), change->item,
-		clashes, &rivalry, holder);
+	int rv;
 
+	if (change->units != NULL &&
+		!blx__unit_filter_claim_data(change->units, change->name, after)) {
+		return 0;
+	}
+	rv = blx__services_scan(change->tree, "\"path\"", strlen("\"path\""), change->item, clashes,
+		&rivalry, holder);
 	if (rv != 0) {
 		return rv == BLX_ENOENT ? 0 : rv;
 	}

@@ -7,6 +7,7 @@
 #include "store/record/table/fields.h"
 #include "store/record/table/structs.h"
 #include "store/record/deployment/deployment.h"
+#include "store/record/service/data_index.h"
 #include "store/record/service/unit_of.h"
 #include "store/record/service/unit_user.h"
 
@@ -26,6 +27,7 @@ void blx__unit_filter_finish(struct blx__unit_filter *filter)
 	blx__mark_finish(&filter->services);
 	blx__mark_finish(&filter->deployments);
 	blx__free(filter->bits);
+	blx__data_index_destroy(filter->dirs);
 	*filter = (struct blx__unit_filter){.bits = NULL};
 }
 
@@ -63,7 +65,8 @@ static bool add(struct blx__unit_filter *filter, enum user user, const char *uni
 	return was_there;
 }
 
-static int add_decoded(struct blx__unit_filter *filter, const struct blx__item *item)
+static int add_decoded(
+	struct blx__unit_filter *filter, const char *name, const struct blx__item *item)
 {
 	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
 	int rv = service == NULL ? BLX_ENOMEM
@@ -75,6 +78,7 @@ static int add_decoded(struct blx__unit_filter *filter, const struct blx__item *
 		for (size_t i = 0; i < service->parts_count; i++) {
 			(void)add(filter, SERVICE, service->parts[i]);
 		}
+		(void)blx__data_index_claim(filter->dirs, name, service);
 		blx__free(service->extra);
 	}
 	return rv == BLX_ENOMEM ? rv : 0;
@@ -116,11 +120,14 @@ static int take_service(const struct blx__item *item, bool is_removed, void *dat
 		return 0;
 	}
 	(void)blx__path_format_name(own, len, name);
+	len = strlen(name);
 	(void)strcat(name, suffix);
 	(void)add(data, SERVICE, name);
+	name[len] = '\0';
 	if (memchr(value, '\\', item->value_len) != NULL ||
+		memmem(value, item->value_len, "\"path\"", strlen("\"path\"")) != NULL ||
 		memmem(value, item->value_len, "\"parts\"", strlen("\"parts\"")) != NULL) {
-		return add_decoded(data, item);
+		return add_decoded(data, name, item);
 	}
 	add_spelled(data, value, value + item->value_len);
 	return 0;
@@ -144,20 +151,30 @@ static void follow(struct blx__unit_filter *filter, const struct blx__tree *tree
 	uint64_t count = blx__tree_count_at(tree, (const uint8_t *)dir, sizeof dir - 1) +
 			 blx__tree_count_at(tree, (const uint8_t *)BLX__DEPLOYMENTS_DIR,
 				 sizeof BLX__DEPLOYMENTS_DIR - 1);
+	bool is_new;
 
 	/* A service has up to two names, and rarely families of its own. The others are of removed
-	 * records. */
-	if (count < RECORDS_MIN || filter->names > 5 * count) {
+	 * records. Its entries for data vary more. */
+	if (count < RECORDS_MIN || filter->names > 5 * count ||
+		(filter->dirs != NULL &&
+			blx__data_index_count(filter->dirs) > 2 * (count + filter->dirs_built))) {
 		blx__unit_filter_finish(filter);
 	}
-	if (count >= RECORDS_MIN && filter->bits == NULL) {
+	if (count < RECORDS_MIN) {
+		return;
+	}
+	is_new = filter->bits == NULL;
+	if (is_new) {
 		filter->bits = blx__calloc(1, BITS / 8);
+		filter->dirs = blx__data_index_create();
 	}
-	if (filter->bits != NULL &&
-		(blx__mark_move(&filter->services, tree, dir, take_service, filter) != 0 ||
-			blx__mark_move(&filter->deployments, tree, BLX__DEPLOYMENTS_DIR,
-				take_deployment, filter) != 0)) {
+	if (filter->bits == NULL || filter->dirs == NULL ||
+		blx__mark_move(&filter->services, tree, dir, take_service, filter) != 0 ||
+		blx__mark_move(&filter->deployments, tree, BLX__DEPLOYMENTS_DIR, take_deployment,
+			filter) != 0) {
 		blx__unit_filter_finish(filter);
+	} else if (is_new) {
+		filter->dirs_built = blx__data_index_count(filter->dirs);
 	}
 }
 
@@ -174,6 +191,12 @@ static bool catch_up(struct blx__unit_filter *filter)
 bool blx__unit_filter_claim(struct blx__unit_filter *filter, const char *unit)
 {
 	return !catch_up(filter) || add(filter, SERVICE, unit);
+}
+
+bool blx__unit_filter_claim_data(
+	struct blx__unit_filter *filter, const char *name, const struct blx__service *service)
+{
+	return !catch_up(filter) || blx__data_index_claim(filter->dirs, name, service);
 }
 
 void blx__unit_filter_note_deployment(struct blx__unit_filter *filter, const char *unit)

@@ -2,11 +2,15 @@
 /* What hosts, recoveries and older clusters may do to the data of a service. The client's side is
  * in tests/unit/workload/api/test_data.c. */
 #include "core/base/mem.h"
+#include "core/base/rng.h"
 #include "store/record/cluster/recover.h"
 #include "store/record/rule/by_agent.h"
 #include "store/record/rule/rule.h"
+#include "store/record/service/data_define.h"
+#include "store/record/service/data_index.h"
 #include "store/record/table/added.h"
 #include "support/quoted.h"
+#include "support/seed.h"
 #include "support/test.h"
 #include "support/txns.h"
 
@@ -138,4 +142,86 @@ Test(data, an_older_cluster_gets_neither_the_fields_nor_the_reason)
 		cr_assert_eq(blx__added_check_put(&put, 4, NULL), BLX_EVERSION, "%s", value);
 		cr_assert_eq(blx__added_check_put(&put, 5, NULL), 0);
 	}
+}
+
+static void data_randomize(struct blx__service *service, struct blx__rng *rng)
+{
+	static const char *const components[] = {"/a", "/b", "/ab", "/c", "/d", "/e"};
+
+	memset(service, 0, sizeof *service);
+	for (uint64_t depth = 1 + blx__rng_below(rng, 3); depth > 0; depth--) {
+		(void)strcat(service->data.path, components[blx__rng_below(rng, 6)]);
+	}
+	if (blx__rng_below(rng, 3) == 0) {
+		service->data.drbd[0] = (char)('r' + blx__rng_below(rng, 2));
+	}
+	service->constraints_count = blx__rng_below(rng, 3);
+	for (size_t i = 0; i < service->constraints_count; i++) {
+		struct blx__constraint *constraint = &service->constraints[i];
+
+		constraint->kind = blx__rng_below(rng, 4) > 0 ? BLX__CONSTRAINT_ON_NODE
+							      : BLX__CONSTRAINT_NOT_ON_NODE;
+		constraint->values_count = 1 + blx__rng_below(rng, 2);
+		for (size_t k = 0; k < constraint->values_count; k++) {
+			constraint->values[k][0] = (char)('m' + blx__rng_below(rng, 4));
+		}
+	}
+}
+
+/* Replicas would diverge otherwise, because only large ones have the index. */
+Test(data, the_index_misses_no_clash)
+{
+	static struct blx__service services[4];
+	struct blx__rng rng;
+	unsigned clashes = 0;
+
+	blx__rng_init(&rng, seed_any());
+	for (int round = 0; round < 500; round++) {
+		struct blx__data_index *index = blx__data_index_create();
+
+		for (size_t i = 0; i < 4; i++) {
+			bool may_clash;
+
+			data_randomize(&services[i], &rng);
+			may_clash = blx__data_index_claim(
+				index, (char[]){(char)('0' + i), 0}, &services[i]);
+			for (size_t k = 0; k < i; k++) {
+				bool does = blx__data_clash(&services[i], &services[k]) != NULL;
+
+				cr_assert(may_clash || !does, "%s and %s", services[i].data.path,
+					services[k].data.path);
+				clashes += does;
+			}
+		}
+		blx__data_index_destroy(index);
+	}
+	cr_assert_gt(clashes, 0);
+}
+
+Test(data, a_claim_needs_no_walk_unless_another_service_is_near, .init = begin, .fini = end)
+{
+	static struct blx__service service = {
+		.constraints[0] = {BLX__CONSTRAINT_ON_NODE, .values_count = 1, .values = {"n300"}}};
+	struct blx__unit_filter filter = {.bits = NULL};
+	char path[64];
+	char text[160];
+
+	for (int i = 0; i < 300; i++) {
+		(void)snprintf(path, sizeof path, "/:services/s%d", i);
+		(void)snprintf(text, sizeof text,
+			"{'data':{'path':'/srv/"
+			"d%d'},'constraints':[{'kind':'node','values':['n%d']}]}",
+			i < 100 ? 0 : i, i);
+		(void)tree_write(&tree, path, quoted(text), ++revision);
+	}
+	blx__unit_filter_begin(&filter, tree);
+	(void)strcpy(service.data.path, "/srv/d200");
+	cr_assert_not(blx__unit_filter_claim_data(&filter, "s200", &service));
+	(void)strcpy(service.data.path, "/srv/d201/below");
+	cr_assert(blx__unit_filter_claim_data(&filter, "below", &service));
+	(void)strcpy(service.data.path, "/srv/d0");
+	service.constraints_count = 1;
+	cr_assert_not(blx__unit_filter_claim_data(&filter, "on-its-own-node", &service));
+	cr_assert(blx__unit_filter_claim_data(&filter, "beside-that", &service));
+	blx__unit_filter_finish(&filter);
 }
