@@ -2,6 +2,7 @@
 /* Warns of services that may move without their files. */
 #include "svc/data.h"
 
+#include "../lib/core/base/data_path.h"
 #include "cli.h"
 
 /* The first cluster version whose services can declare their data. */
@@ -41,11 +42,32 @@ static json_t *read_service(const struct ctx *ctx, const char *name)
 	return record != NULL ? record_get(ctx, record, NULL) : NULL;
 }
 
+/* A host may have the drop-in, so this is no refusal. Returns whether it has warned. */
+static bool warn_of_sandbox(const struct ctx *ctx, const char *name, const json_t *data)
+{
+	const char *path = status_text(data, "path");
+
+	if (!blx__data_path_is_protected(path)) {
+		return false;
+	}
+	hint(ctx,
+		"blixard: warning: %s cannot start until each host gives blixard-data@.service a "
+		"drop-in with ReadWritePaths=%s; or keep its data below /var or /srv",
+		name, path);
+	return true;
+}
+
 void data_warn(const struct ctx *ctx)
 {
 	const char *name = ctx->args.words[0];
 	const json_t *service = ctx->json ? NULL : read_service(ctx, name);
+	const char *path = status_text(json_object_get(service, "data"), "path");
+	const char *slip = blx__data_path_slip(path, strlen(path));
 
+	if (slip != NULL) {
+		hint(ctx, "blixard: warning: --data %s: %s", path, slip);
+	}
+	(void)warn_of_sandbox(ctx, name, json_object_get(service, "data"));
 	if (may_lose_files(service) && can_declare(ctx)) {
 		hint(ctx,
 			"blixard: warning: %s may move to another host without its files; set %s, "
@@ -78,8 +100,14 @@ void data_warn_of_changes(const struct ctx *ctx, const json_t *changes)
 	const char *names = "";
 	size_t count = 0;
 	size_t reads = 0;
+	size_t sandboxed = 0;
 
 	FOREACH_ITEM (change, changes) {
+		const json_t *data = json_object_get(json_object_get(change, "fields"), "data");
+
+		sandboxed +=
+			sandboxed < NAMED_MAX && warn_of_sandbox(ctx, status_text(change, "name"),
+							 json_object_get(data, "to"));
 		if (count <= NAMED_MAX && status_is(change, "kind", "service") &&
 			may_lose_files(changed_service(ctx, change, &reads))) {
 			names = ++count > NAMED_MAX

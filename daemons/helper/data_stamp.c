@@ -3,6 +3,7 @@
 #include "data.h"
 
 #include "core/base/assert.h"
+#include "core/base/data_path.h"
 #include "core/base/error.h"
 
 #include <errno.h>
@@ -109,8 +110,11 @@ static int remove_file(const struct data *data)
 	return unlinkat(data->fd, BLX__STAMP_FILE, 0) == 0 && fsync(data->fd) == 0 ? 0 : errno;
 }
 
-static const char *remedy_of(int errnum)
+static const char *remedy_of(const struct data *data, int errnum)
 {
+	if (errnum == EROFS && blx__data_path_is_protected(data->claim.path)) {
+		return "; add ReadWritePaths= for it to blixard-data@.service there";
+	}
 	return errnum == ENOSPC || errnum == EDQUOT  ? "; make room there"
 	       : errnum == EROFS                     ? "; mount it for writing"
 	       : errnum == EACCES || errnum == EPERM ? "; its owner must be able to write to it"
@@ -140,7 +144,7 @@ int data_write_stamp(struct data *data, const struct blx__stamp_file *file)
 	if (errnum != 0) {
 		return request_fail(data->request, errnum == ECANCELED ? BLX_ECANCELED : BLX_EIO,
 			"write the stamp into %.100s: %s%s", data->claim.path, strerror(errnum),
-			remedy_of(errnum));
+			remedy_of(data, errnum));
 	}
 	data->dir.file = *file;
 	return 0;

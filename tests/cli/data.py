@@ -36,6 +36,22 @@ class Data(WithMember):
         for options in ("--on n1", "--shared", "--data none", "-- /bin/true", "--data /srv/plain"):
             self.assertNotIn(WARNING, self.say(f"svc define plain {options}").err)
 
+    def test_a_path_that_swallows_its_kind_or_another_path_gets_a_warning(self):
+        file = self.dir / "slip.json"
+        for data, code in (("/srv/a shared", 2), ("/srv/a drbd=r0", 2), ("/srv/a:/data", 2), ("/srv/a /srv/b", 2),
+                           ({"path": "/srv/a,shared"}, 2), ({}, 2), ("/srv/a,shared", 0), ("/srv/a, shared", 0),
+                           ("/srv/my files", 0), ("/srv/a sharedness", 0), ("/srv/shared", 0), ("/srv/10:30", 0)):
+            file.write_text(json.dumps({"services": {"slip": {"data": data}}}))
+            self.say(f"apply {file} --check --strict", code=code)
+        self.assertIn("local data", self.say("svc define slip --data '/srv/slip shared'").err)
+
+    def test_a_directory_that_the_helper_cannot_write_gets_a_warning(self):
+        self.assertIn("ReadWritePaths=/etc/db", self.say("svc define etc --data /etc/db").err)
+        self.assertNotIn("warning", self.say("svc set etc --data /usr/local/db").err)
+        file = self.dir / "usr.json"
+        file.write_text(json.dumps({"services": {"usr": {"data": "/usr/db"}}}))
+        self.assertIn("ReadWritePaths=/usr/db", self.say(f"apply {file} --dry-run --strict").err)
+
     def test_apply_warns_in_one_line_and_keeps_its_exit_code(self):
         file = self.dir / "site.json"
         services = {"a": {}, "b": {}, "c": {"data": "none"}, "d": {"data": "/srv/d,replicated"}}

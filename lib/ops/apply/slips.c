@@ -417,6 +417,9 @@ void blx__slips_warn(struct syntax *syntax, const struct section *section, const
 	if (check != NULL) {
 		search_check(&search, check);
 	}
+	if (value_of(definition, "data") != NULL) {
+		blx__slips_of_data(&search, value_of(definition, "data"));
+	}
 	if (constraints != NULL) {
 		search_constraints(&search, constraints);
 	}

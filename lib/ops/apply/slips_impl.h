@@ -23,4 +23,7 @@ void blx__slips_of_command(
 	const struct search *search, const char *field, const struct node *command);
 void blx__slips_of_env(const struct search *search, const struct node *env);
 
+/* slips_data.c. data is a scalar or a mapping. */
+void blx__slips_of_data(const struct search *search, const struct node *data);
+
 #endif
