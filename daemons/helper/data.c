@@ -149,6 +149,7 @@ static const struct verb {
 	bool copies; /* it needs copy=yes in the host's list */
 } verbs[] = {
 	{"survey", data_survey, false},
+	{"inspect", data_inspect, false},
 	{"stamp", data_stamp, false},
 	{"close", data_sync_and_stamp, false},
 	{"can-send", data_can_send, true},
@@ -212,7 +213,7 @@ static int read_claim(struct request *request, struct blx__data_claim *ret_claim
 	return rv;
 }
 
-static int check_list(const struct data *data, bool copies)
+static int check_list(struct data *data, bool copies)
 {
 	blx_error why = BLX_ERROR_INIT;
 	const char *drbd = request_text(data->request, "drbd");
@@ -235,6 +236,9 @@ static int check_list(const struct data *data, bool copies)
 		blx__allow_data_line(data->claim.path, drbd, line, sizeof line);
 		(void)blx__error_set(&why, rv, "%.100s is missing; it needs the line \"%s%s\"",
 			path, line, copies ? " copy=yes" : "");
+	}
+	if (rv == 0 && copies) {
+		data->owners = blx__allow_list_find_copy(list, data->claim.path, unit)->owners;
 	}
 	blx__allow_list_destroy(list);
 	return rv != 0 ? request_fail(data->request, rv, "%s", why.message) : 0;

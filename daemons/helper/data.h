@@ -17,6 +17,7 @@ struct data {
 	const char *etc;              /* borrowed; has the host's list and its fstab */
 	struct blx__data_claim claim; /* borrows from the request */
 	int lock_fd;                  /* -1: not locked */
+	int owners;                   /* for a copy: enum blx__allow_owners, by the host's list */
 	/* data_open() sets the rest. */
 	int fd; /* of the directory, which is also the working directory; -1: it does not exist */
 	uid_t uid;
@@ -57,6 +58,11 @@ int data_read_stamp(struct data *data);
 
 /* Replaces the stamp durably; the state absent removes it. Needs the lock. */
 int data_write_stamp(struct data *data, const struct blx__stamp_file *file);
+
+/* ---- data_inspect.c ---- */
+
+/* The verb "inspect". */
+int data_inspect(struct data *data);
 
 /* ---- data_kept.c ---- */
 

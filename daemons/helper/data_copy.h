@@ -31,7 +31,8 @@ int data_receive(struct data *data);
 /* ---- data_copy.c: what both sides need ---- */
 
 struct data_copy {
-	struct data *data; /* borrowed */
+	bool keeps_numbers; /* of owners: data_owners.h */
+	struct data *data;  /* borrowed */
 	uint8_t psk[PSK_SIZE];
 	char probe[PROBE_SIZE]; /* a name that only this migration uses */
 	struct tunnel tunnel;

@@ -2,6 +2,7 @@
 /* The target of a copy of local data (data_copy.h). It has the lock while a source is connected. */
 #include "data_copy.h"
 
+#include "data_owners.h"
 #include "endpoint.h"
 #include "rsync.h"
 #include "tree_survey.h"
@@ -110,6 +111,39 @@ static int check_acls(const struct data *data)
 				 data->claim.path);
 }
 
+/* Likewise. key stands for all attributes of its namespace. */
+static int check_xattrs(const struct data *data, const char *key)
+{
+	if (fsetxattr(data->fd, key, "", 0, 0) == 0) {
+		(void)fremovexattr(data->fd, key);
+		return 0;
+	}
+	if (errno == ENOTSUP) {
+		return request_fail(data->request, BLX_ENOSYS,
+			"the data has attributes named %.*s*, which are not supported in %.80s",
+			(int)strcspn(key, ".") + 1, key, data->claim.path);
+	}
+	return errno == EPERM && key[0] == 's'
+		       ? request_fail(data->request, BLX_EPERM,
+				 "the data has attributes named security.*; give "
+				 "blixard-data@.service "
+				 "a drop-in with CapabilityBoundingSet=CAP_SYS_ADMIN there")
+		       : 0;
+}
+
+static int check_attributes(const struct data *data, const json_t *question)
+{
+	int rv = json_is_true(json_object_get(question, "has_acls")) ? check_acls(data) : 0;
+
+	if (rv == 0 && json_is_true(json_object_get(question, "has_user_xattrs"))) {
+		rv = check_xattrs(data, "user.blixard");
+	}
+	if (rv == 0 && json_is_true(json_object_get(question, "has_security_xattrs"))) {
+		rv = check_xattrs(data, "security.blixard");
+	}
+	return rv;
+}
+
 /* ---- the steps ------------------------------------------------------------------ */
 
 static int hear(struct receive *receive)
@@ -158,15 +192,18 @@ static int begin(struct receive *receive)
 	rv = rv != 0 ? rv : greet(receive);
 	used = json_integer_value(json_object_get(receive->question, "used"));
 	rv = rv != 0 || used <= 0 ? rv : check_space(copy, used);
-	if (rv == 0 && json_is_true(json_object_get(receive->question, "has_acls"))) {
-		rv = check_acls(data);
-	}
+	rv = rv != 0 ? rv : check_attributes(data, receive->question);
 	if (rv == 0) {
-		rv = owners_resolve(
-			data->request, json_object_get(receive->question, "owners"), &numbers);
+		rv = owners_decide(data,
+			json_string_value(json_object_get(receive->question, "owners_by")),
+			json_object_get(receive->question, "owners"), &numbers);
 	}
+	copy->keeps_numbers = numbers == NULL;
 	rv = rv != 0 ? rv : data_copy_flag(data, BLX__STAMP_PARTIAL, 0);
-	rv = rv != 0 ? rv : tunnel_send(&copy->tunnel, json_pack("{s:O}", "numbers", numbers));
+	if (rv == 0) {
+		rv = tunnel_send(&copy->tunnel, json_pack("{s:O*, s:b}", "numbers", numbers,
+							"keeps_numbers", copy->keeps_numbers));
+	}
 	json_decref(numbers);
 	return rv;
 }
@@ -176,7 +213,7 @@ static int pass(struct receive *receive)
 {
 	struct data_copy *copy = &receive->copy;
 	struct rsync_outcome outcome;
-	int rv = rsync_receive(&copy->tunnel, copy->data->fd, &outcome);
+	int rv = rsync_receive(&copy->tunnel, copy->data->fd, copy->keeps_numbers, &outcome);
 
 	return rv != 0 ? rv
 		       : tunnel_send(&copy->tunnel, json_pack("{s:s}", "cause", outcome.cause));

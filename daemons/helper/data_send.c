@@ -2,6 +2,7 @@
 /* The source of a copy of local data (data_copy.h). */
 #include "data_copy.h"
 
+#include "data_owners.h"
 #include "endpoint.h"
 #include "identity.h"
 #include "rsync.h"
@@ -96,13 +97,17 @@ static int tell(struct send *send, const char *step)
 static int begin(struct send *send)
 {
 	struct data_copy *copy = &send->copy;
+	const char *proposal = owners_propose(copy->data, send->survey.owners);
 	struct stat probe;
 	int rv = hear(send);
 
 	if (rv == 0) {
 		rv = tunnel_send(&copy->tunnel,
-			json_pack("{s:s, s:b, s:b, s:O, s:I}", "step", "begin", "has_acls",
-				send->survey.has_acls, "has_probe",
+			json_pack("{s:s, s:s, s:b, s:b, s:b, s:b, s:O, s:I}", "step", "begin",
+				"owners_by", proposal, "has_user_xattrs",
+				send->survey.has_user_xattrs, "has_security_xattrs",
+				send->survey.has_security_xattrs, "has_acls", send->survey.has_acls,
+				"has_probe",
 				fstatat(copy->data->fd, copy->probe, &probe, AT_SYMLINK_NOFOLLOW) ==
 					0,
 				"owners", send->survey.owners, "used",
@@ -111,6 +116,11 @@ static int begin(struct send *send)
 	rv = rv != 0 ? rv : hear(send);
 	send->numbers = json_incref(json_object_get(send->answer, "numbers"));
 	copy->digest.numbers = send->numbers;
+	copy->keeps_numbers = json_is_true(json_object_get(send->answer, "keeps_numbers"));
+	if (rv == 0 && !copy->keeps_numbers && strcmp(proposal, "numbers") == 0) {
+		return request_fail(copy->data->request, BLX_ECONFLICT,
+			"owners=numbers needs a newer release on the target");
+	}
 	return rv;
 }
 
@@ -128,7 +138,7 @@ static int pass(struct send *send, bool reports)
 	int rv = tell(send, "pass");
 
 	if (rv == 0) {
-		rv = rsync_send(&copy->tunnel, copy->data->fd, send->bandwidth,
+		rv = rsync_send(&copy->tunnel, copy->data->fd, copy->keeps_numbers, send->bandwidth,
 			reports ? send->survey.size : 0, &send->outcome);
 	}
 	rv = rv != 0 ? rv : hear(send);

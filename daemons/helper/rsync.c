@@ -44,6 +44,11 @@ struct child {
 	bool writes; /* to its directory */
 };
 
+static const char *owners_option(bool keeps_numbers)
+{
+	return keeps_numbers ? "--numeric-ids" : "--no-numeric-ids";
+}
+
 static int find(struct request *request, char ret_program[PATH_MAX])
 {
 	const char *path = getenv("PATH");
@@ -177,10 +182,11 @@ static int make_pair(struct request *request, int *ret_ours, int *ret_theirs)
 
 /* ---- the target ----------------------------------------------------------------- */
 
-int rsync_receive(struct tunnel *tunnel, int dir_fd, struct rsync_outcome *ret_outcome)
+int rsync_receive(
+	struct tunnel *tunnel, int dir_fd, bool keeps_numbers, struct rsync_outcome *ret_outcome)
 {
-	static const char *const argv[] = {
-		"rsync", "--server", OPTIONS, CLIENT_FEATURES, EXCLUDES, ".", ".", NULL};
+	const char *const argv[] = {"rsync", "--server", OPTIONS, owners_option(keeps_numbers),
+		CLIENT_FEATURES, EXCLUDES, ".", ".", NULL};
 	struct child child = {.dir_fd = dir_fd, .fds = {-1, -1, -1, -1}, .writes = true};
 	struct tunnel_relay relay = {.from = -1, .to = -1, .other = -1};
 	int rv = make_pair(tunnel->request, &relay.to, &child.fds[0]);
@@ -278,13 +284,14 @@ static int on_progress(struct tunnel_relay *relay)
 					   (json_int_t)progress->total));
 }
 
-int rsync_send(struct tunnel *tunnel, int dir_fd, int64_t bandwidth, int64_t total,
-	struct rsync_outcome *ret_outcome)
+int rsync_send(struct tunnel *tunnel, int dir_fd, bool keeps_numbers, int64_t bandwidth,
+	int64_t total, struct rsync_outcome *ret_outcome)
 {
 	char rsh[RSH_SIZE];
 	char limit[48];
-	const char *const argv[] = {"rsync", OPTIONS, "--no-inc-recursive", EXCLUDES, rsh, limit,
-		"--info=progress2", "--no-human-readable", "--outbuf=N", "./", "peer:.", NULL};
+	const char *const argv[] = {"rsync", OPTIONS, owners_option(keeps_numbers),
+		"--no-inc-recursive", EXCLUDES, rsh, limit, "--info=progress2",
+		"--no-human-readable", "--outbuf=N", "./", "peer:.", NULL};
 	struct child child = {.dir_fd = dir_fd, .fds = {-1, -1, -1, -1}};
 	struct progress progress = {.request = tunnel->request, .total = total};
 	struct tunnel_relay relay = {

@@ -23,10 +23,12 @@ struct rsync_outcome {
 int rsync_check(struct request *request);
 
 /* These fail only if rsync cannot be run, or with the tunnel. bandwidth is in bytes a second; 0: no
- * limit. total is for the progress lines; 0: it sends none. */
-int rsync_send(struct tunnel *tunnel, int dir_fd, int64_t bandwidth, int64_t total,
-	struct rsync_outcome *ret_outcome);
-int rsync_receive(struct tunnel *tunnel, int dir_fd, struct rsync_outcome *ret_outcome);
+ * limit. total is for the progress lines; 0: it sends none. Both sides need the same
+ * keeps_numbers: whether owners keep their numbers instead of their names. */
+int rsync_send(struct tunnel *tunnel, int dir_fd, bool keeps_numbers, int64_t bandwidth,
+	int64_t total, struct rsync_outcome *ret_outcome);
+int rsync_receive(
+	struct tunnel *tunnel, int dir_fd, bool keeps_numbers, struct rsync_outcome *ret_outcome);
 
 /* "blixard-helper rsh", the remote shell of the sending rsync. It hands its standard input and
  * output to the helper that has started that rsync, and exits. */

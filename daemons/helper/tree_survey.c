@@ -12,6 +12,11 @@
 
 #define KEY_SIZE 16
 
+/* The numbers of DynamicUser=. Their names exist only while the unit runs, and systemd gives the
+ * unit's directories to its next number. */
+#define DYNAMIC_MIN 61184
+#define DYNAMIC_MAX 65519
+
 static void key_of(char kind, uint32_t id, char ret_key[KEY_SIZE])
 {
 	(void)snprintf(ret_key, KEY_SIZE, "%c%" PRIu32, kind, id);
@@ -42,8 +47,9 @@ char acl_entry_owner(const uint8_t entry[ACL_ENTRY_SIZE], uint32_t *ret_id)
 /* rsync does not map the number 0. */
 static const char *name_of(char kind, uint32_t id)
 {
-	const struct passwd *user = kind == 'u' && id != 0 ? getpwuid(id) : NULL;
-	const struct group *group = kind == 'g' && id != 0 ? getgrgid(id) : NULL;
+	bool has_name = id != 0 && (id < DYNAMIC_MIN || id > DYNAMIC_MAX);
+	const struct passwd *user = kind == 'u' && has_name ? getpwuid(id) : NULL;
+	const struct group *group = kind == 'g' && has_name ? getgrgid(id) : NULL;
 
 	return user != NULL ? user->pw_name : group != NULL ? group->gr_name : "";
 }
@@ -60,13 +66,22 @@ static int note_owner(struct tree_survey *survey, char kind, uint32_t id)
 		       : BLX_ENOMEM;
 }
 
+static bool begins(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
 /* NOLINTNEXTLINE(readability-non-const-parameter): the type is that of tree_walk_xattrs() */
-static int note_acl(struct tree_walk *walk, const char *key, uint8_t *value, size_t len)
+static int note_attribute(struct tree_walk *walk, const char *key, uint8_t *value, size_t len)
 {
 	struct tree_survey *survey = walk->data;
 	int rv = 0;
 
 	survey->has_acls = survey->has_acls || xattr_is_acl(key);
+	survey->has_user_xattrs = survey->has_user_xattrs || begins(key, "user.");
+	survey->has_security_xattrs =
+		survey->has_security_xattrs ||
+		(begins(key, "security.") && strcmp(key, "security.capability") != 0);
 	for (size_t at = ACL_HEADER_SIZE;
 		rv == 0 && xattr_is_acl(key) && at + ACL_ENTRY_SIZE <= len; at += ACL_ENTRY_SIZE) {
 		uint32_t id;
@@ -89,7 +104,7 @@ static int note_file(struct tree_walk *walk, const char *name, const struct stat
 		note_owner(survey, 'g', status->stx_gid) != 0) {
 		return BLX_ENOMEM;
 	}
-	return tree_walk_xattrs(walk, name, note_acl);
+	return tree_walk_xattrs(walk, name, note_attribute);
 }
 
 int tree_survey(struct tree_walk *walk, int dir_fd, struct tree_survey *ret_survey)
@@ -113,7 +128,9 @@ static int resolve(struct request *request, const char *key, const char *name, j
 	}
 	if (user == NULL && group == NULL) {
 		return request_fail(request, BLX_ENOENT,
-			"the %s %.64s has files in the data, but does not exist here; create it",
+			"the %s %.32s has files in the data, but does not exist here; create it, "
+			"or "
+			"for a container add owners=numbers to its line \"data\"",
 			is_user ? "user" : "group", name);
 	}
 	return json_object_set_new(

@@ -13,6 +13,8 @@ struct tree_survey {
 	int64_t size; /* of all files, with their holes */
 	int64_t used; /* on the disk */
 	bool has_acls;
+	bool has_user_xattrs;
+	bool has_security_xattrs; /* that only CAP_SYS_ADMIN can set, such as Samba's */
 	/* Owned. Maps "u" or "g" and a number to the name, or to "" if there is none. */
 	json_t *owners;
 };

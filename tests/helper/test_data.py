@@ -79,6 +79,30 @@ class Data(unittest.TestCase):
             "id": first["id"], "serial": 2, "service": "db", "node": "n1", "state": "current"})
         self.assertEqual(sorted(os.listdir(self.dir)), [".blixard-data", "table"])
 
+    def test_an_inspection_has_the_stamp_the_size_and_the_last_change(self):
+        (self.dir / "sub").mkdir()
+        (self.dir / "sub" / "log").write_text("later rows")
+        os.link(self.dir / "sub" / "log", self.dir / "link")
+        for name, seconds in ("table", 5), ("sub", 6), ("link", 7):
+            os.utime(self.dir / name, (9, seconds))
+        self.assertNotIn("stamp", self.ask("inspect"))
+        stamp = self.stamp()
+        found = self.ask("inspect")
+        self.assertEqual([found[key] for key in ("content", "files", "bytes", "changed_ms", "complete")],
+                         ["files", 3, 14, 7000, True])
+        self.assertEqual(found["stamp"], {
+            "state": "current", "id": stamp["id"], "serial": 1, "service": "db", "node": "n1",
+            "written_ms": self.file.stat().st_mtime_ns // 10**6})
+        self.assertNotIn("bytes", self.ask("inspect", kind=SHARED, has_run=True))
+        self.assertEqual(self.ask("inspect", path=str(self.disk / "other"))["content"], "missing")
+        self.fails("add the line", "inspect", path=str(self.etc))
+
+    def test_an_inspection_finds_the_locks_of_nfs_3(self):
+        for options, lasts in (("vers=3,local_lock=none", True), ("vers=3,local_lock=all", False),
+                               ("vers=4.2,local_lock=none", False)):
+            (self.etc / "mtab").write_text(f"n3:/ {self.disk} nfs rw,{options} 0 0\nroot / ext4 rw 0 0\n")
+            self.assertEqual(self.ask("inspect", kind=SHARED).get("lasting_locks", False), lasts)
+
     def test_the_host_keeps_the_last_stamp_where_any_user_can_read_it(self):
         os.umask(0o077)
         self.stamp(epoch=7, cluster="ab")

@@ -229,6 +229,44 @@ class Content(Hosts):
         self.assertEqual((self.b.dir / "table").stat().st_uid, 2002)
         self.assertEqual(os.getxattr(self.b.dir / "table", ACL), acl(2001, 2002))
 
+    def renumber(self, name, uid=899):
+        self.needs_root()
+        self.a.has_users({name: uid})
+        self.b.has_users({name: 897})
+        os.chown(self.table, uid, 0)
+
+    def test_maps_the_account_of_the_service_by_name(self):
+        for name, user in ("db", "root"), ("shop", "shop"):
+            self.renumber(name)
+            self.a.claim["user"] = user
+            self.listen()
+            self.send()
+            self.assertEqual((self.b.dir / "table").stat().st_uid, 897)
+
+    def test_renumbers_another_account_only_as_a_list_says(self):
+        self.renumber("unrelated")
+        self.a.claim["user"] = "899"
+        self.listen()
+        self.fails(self.a.ask("send"), "unrelated is 899 on the source and 897 here; add owners=numbers")
+        self.assertEqual(os.listdir(self.b.dir), [])
+        for host, word, uid in (self.a, "numbers", 899), (self.b, "names", 897):
+            units = host.etc / "blixard.units"
+            before = units.read_text()
+            units.write_text(f"{before}data {host.dir} copy=yes owners={word}\n")
+            self.listen()
+            self.send()
+            self.assertEqual((self.b.dir / "table").stat().st_uid, uid)
+            units.write_text(before)
+        units.write_text(f"data {self.b.dir} copy=yes owners=numbers\n")
+        self.copy()
+        self.is_copied()
+
+    def test_keeps_the_number_of_a_dynamic_user(self):
+        self.renumber("dyn", 61234)
+        self.b.has_users({})
+        self.copy()
+        self.is_copied()
+
     def test_follows_no_link_on_the_target(self):
         (self.a.dir / "sub").mkdir()
         (self.a.dir / "sub" / "file").write_text("data")
@@ -415,6 +453,15 @@ class Refusals(Hosts):
         self.mount(self.b.dir.parent, kind="ramfs")
         os.setxattr(self.table, ACL, acl(12345))
         self.refuses("not supported")
+
+    def test_attributes_that_the_target_may_not_set(self):
+        self.needs_root()
+        os.setxattr(self.table, "security.NTACL", b"x")
+        self.b.prefix = ["setpriv", "--bounding-set", "-sys_admin"]
+        self.refuses("CapabilityBoundingSet=CAP_SYS_ADMIN")
+        self.b.prefix = []
+        self.copy()
+        self.is_copied()
 
     def test_an_unknown_owner(self):
         self.needs_root()

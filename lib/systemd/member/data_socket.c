@@ -32,8 +32,8 @@ static json_t *encode_copy(const struct blx__data_socket *helper, const struct b
 
 	PRE(port != NULL && (size_t)(port - helper->address) >= 2 * brackets);
 
-	return json_pack("{s:s, s:s, s:s, s:b, s:b, s:I, s:s%, s:i, s:i}", "migration",
-		call->migration_id, "key",
+	return json_pack("{s:o*, s:s, s:s, s:s, s:b, s:b, s:I, s:s%, s:i, s:i}", "user",
+		json_string(call->user), "migration", call->migration_id, "key",
 		call->verb == BLX__DATA_SEND ? migration->target_key : migration->source_key,
 		"address", migration->address, "replace", migration->replace_disks, "last",
 		migration->state == BLX_MIGRATION_STOPPING, "bandwidth",

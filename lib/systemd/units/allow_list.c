@@ -271,6 +271,19 @@ int blx__allow_list_check_data(const struct blx__allow_list *list, const char *p
 		unit, line);
 }
 
+const struct blx__allow_rule *blx__allow_list_find_copy(
+	const struct blx__allow_list *list, const char *path, const char *unit)
+{
+	const struct blx__allow_rule *rule =
+		list->choice == BLX__LIST_BOTH
+			? blx__allow_rules_find_copy(&list->file.rules, path, unit)
+			: NULL;
+
+	return rule != NULL || list->choice == BLX__LIST_NONE
+		       ? rule
+		       : blx__allow_rules_find_copy(&list->kept.rules, path, unit);
+}
+
 /* The line that it advises keeps the scope of the line that allows the data. */
 int blx__allow_list_check_copy(
 	const struct blx__allow_list *list, const char *path, const char *unit, blx_error *error)
@@ -280,10 +293,7 @@ int blx__allow_list_check_copy(
 	const char *scope = rule != NULL ? rule->scope : "";
 	char line[BLX_ERROR_MESSAGE_SIZE];
 
-	if ((list->choice == BLX__LIST_BOTH &&
-		    blx__allow_rules_find_copy(&list->file.rules, path, unit) != NULL) ||
-		(list->choice != BLX__LIST_NONE &&
-			blx__allow_rules_find_copy(&list->kept.rules, path, unit) != NULL)) {
+	if (blx__allow_list_find_copy(list, path, unit) != NULL) {
 		return 0;
 	}
 	blx__allow_data_line(path, NULL, line, sizeof line);

@@ -22,7 +22,7 @@ static const char *const keywords[] = {"unit", "command", "user", "address", "en
 
 static const struct {
 	const char *form;
-	const char *options[4]; /* the first is the scope, and may be "" */
+	const char *options[5]; /* the first is the scope, and may be "" */
 } kinds[] = {
 	{"\"unit PATTERN [service=PATTERN]\", such as unit web-*.service", {"service"}},
 	{"\"command /PATTERN [user=NAME,...] [unit=PATTERN]\", such as command /usr/lib/jobs/*",
@@ -32,19 +32,38 @@ static const struct {
 	{"\"env PATTERN [unit=PATTERN]\", such as env DB_*", {"unit"}},
 	{"\"credential PATTERN [owner=USER] [mode=OCTAL] [unit=PATTERN]\", such as credential pw",
 		{"unit", "owner", "mode"}},
-	{"\"data /PATTERN [drbd=NAME | copy=yes] [unit=PATTERN]\", such as data /srv/db",
-		{"unit", "drbd", "copy"}},
+	{"\"data /PATTERN [drbd=NAME | copy=yes] [owners=names|numbers] [unit=PATTERN]\", such "
+	 "as data /srv/db",
+		{"unit", "drbd", "copy", "owners"}},
 	{"\"trust cluster\"", {NULL}},
 	{"\"program UNIT [user=NAME,...]\", such as program app.*.service user=app", {"", "user"}},
 	{"\"exec UNIT [user=NAME,...]\", such as exec app.*.service", {"", "user"}},
 };
 
+/* By enum blx__allow_owners. */
+static const char *const owners_words[] = {"", "names", "numbers"};
+
 /* In other locales, a range such as [a-z] may include capitals. */
-bool blx__allow_matches(const char *pattern, const char *name, int flags)
+static bool matches_in_c_locale(const char *pattern, const char *name, int flags)
 {
 	BLX__C_LOCALE;
 
 	return fnmatch(pattern, name, flags) == 0;
+}
+
+/* Each service is tried against all lines, and most lines have no wildcard before they differ. */
+bool blx__allow_matches(const char *pattern, const char *name, int flags)
+{
+	PRE((flags & ~FNM_PATHNAME) == 0);
+
+	for (size_t i = 0;
+		pattern[i] != '*' && pattern[i] != '?' && pattern[i] != '[' && pattern[i] != '\\';
+		i++) {
+		if (pattern[i] != name[i] || name[i] == '\0') {
+			return pattern[i] == name[i];
+		}
+	}
+	return matches_in_c_locale(pattern, name, flags);
 }
 
 /* ---- one line ------------------------------------------------------------------- */
@@ -57,6 +76,7 @@ struct line {
 	const char *scope;
 	bool has_copy; /* the option, with either value */
 	bool may_copy;
+	int owners;
 	struct blx__file_form form;          /* of a credential */
 	char form_text[BLX__FILE_FORM_SIZE]; /* which user then points to */
 };
@@ -140,6 +160,18 @@ static bool line_take_form(struct line *line, bool is_owner, const char *value)
 	return is_valid;
 }
 
+/* Returns false if the value of owners= is not valid, or the option is repeated. */
+static bool line_take_owners(struct line *line, const char *value)
+{
+	for (int i = BLX__OWNERS_NAMES; line->owners == 0 && i <= BLX__OWNERS_NUMBERS; i++) {
+		if (strcmp(value, owners_words[i]) == 0) {
+			line->owners = i;
+			return true;
+		}
+	}
+	return false;
+}
+
 static int line_take_option(
 	const blx_reader *reader, struct line *line, const char *word, blx_error *error)
 {
@@ -180,6 +212,10 @@ static int line_take_option(
 			return line_refuse(reader, line, word, NULL, error);
 		}
 		line->has_copy = true;
+	} else if (options[3] != NULL && strcmp(name, options[3]) == 0) {
+		if (!line_take_owners(line, value)) {
+			return line_refuse(reader, line, word, NULL, error);
+		}
 	} else {
 		return line_refuse(reader, line, name, options + (options[0][0] == '\0'), error);
 	}
@@ -254,6 +290,7 @@ static int rules_add(struct blx__allow_rules *rules, const struct line *line, si
 		.user = copy + pattern,
 		.scope = copy + pattern + user,
 		.may_copy = line->may_copy,
+		.owners = line->owners,
 		.line = number};
 	return 0;
 }
@@ -393,6 +430,7 @@ struct query {
 	const char *wanted_by;
 	const char *drbd; /* what a line "data" must name; NULL: anything */
 	bool needs_copy;
+	bool needs_owners;
 };
 
 static bool rule_answers(const struct blx__allow_rule *rule, const struct query *query)
@@ -400,6 +438,7 @@ static bool rule_answers(const struct blx__allow_rule *rule, const struct query 
 	return rule->kind == query->kind && rule_matches(rule, query->name) &&
 	       (query->drbd == NULL || strcmp(rule->user, query->drbd) == 0) &&
 	       (rule->may_copy || !query->needs_copy) &&
+	       (rule->owners != BLX__OWNERS_UNSAID || !query->needs_owners) &&
 	       (rule->scope[0] == '\0' || query->wanted_by == NULL ||
 		       blx__allow_matches(rule->scope, query->wanted_by, 0));
 }
@@ -427,20 +466,25 @@ static const struct blx__allow_rule *rules_search(
 const struct blx__allow_rule *blx__allow_rules_find(const struct blx__allow_rules *rules,
 	enum blx__allow_kind kind, const char *name, const char *wanted_by)
 {
-	return rules_search(rules, &(struct query){kind, name, wanted_by, NULL, false});
+	return rules_search(rules, &(struct query){kind, name, wanted_by, NULL, false, false});
 }
 
 const struct blx__allow_rule *blx__allow_rules_find_data(
 	const struct blx__allow_rules *rules, const char *path, const char *drbd, const char *unit)
 {
-	return rules_search(rules,
-		&(struct query){BLX__ALLOW_DATA, path, unit, drbd != NULL ? drbd : "", false});
+	return rules_search(rules, &(struct query){BLX__ALLOW_DATA, path, unit,
+					   drbd != NULL ? drbd : "", false, false});
 }
 
+/* A line that was appended for the sake of owners= must not be hidden by an earlier one. */
 const struct blx__allow_rule *blx__allow_rules_find_copy(
 	const struct blx__allow_rules *rules, const char *path, const char *unit)
 {
-	return rules_search(rules, &(struct query){BLX__ALLOW_DATA, path, unit, "", true});
+	struct query query = {BLX__ALLOW_DATA, path, unit, "", true, true};
+	const struct blx__allow_rule *rule = rules_search(rules, &query);
+
+	query.needs_owners = false;
+	return rule != NULL && rule->kind == BLX__ALLOW_DATA ? rule : rules_search(rules, &query);
 }
 
 void blx__allow_data_line(const char *path, const char *drbd, char *ret_line, size_t size)
@@ -500,6 +544,9 @@ void blx__allow_rule_format(const struct blx__allow_rule *rule, struct blx__buf 
 	if (rule->may_copy) {
 		append_word(buf, "copy=", "yes");
 	}
+	if (rule->owners != BLX__OWNERS_UNSAID) {
+		append_word(buf, "owners=", owners_words[rule->owners]);
+	}
 	if (rule->scope[0] != '\0') {
 		append_word(buf, rule->kind == BLX__ALLOW_UNIT ? "service=" : "unit=", rule->scope);
 	}
@@ -509,7 +556,7 @@ static bool rule_is(const struct blx__allow_rule *a, const struct blx__allow_rul
 {
 	return a->kind == b->kind && strcmp(a->pattern, b->pattern) == 0 &&
 	       strcmp(a->user, b->user) == 0 && strcmp(a->scope, b->scope) == 0 &&
-	       a->may_copy == b->may_copy;
+	       a->may_copy == b->may_copy && a->owners == b->owners;
 }
 
 bool blx__allow_rules_extend(

@@ -35,6 +35,7 @@ struct blx__agent_copy {
 	struct blx__migration migration; /* when the call began; extra is NULL */
 	char path[BLX__DETAIL_MAX];
 	char unit[BLX_UNIT_NAME_SIZE];
+	char user[BLX__RUN_USER_SIZE];
 	struct blx__data_call call;
 	bool has_ended;
 	blx_error error;
@@ -91,6 +92,15 @@ static bool may_begin(const struct move *move, const struct blx__service *servic
 			       !entry->stop.busy));
 }
 
+/* The record has the user also while the unit is down, but only from cluster version 6 on. */
+static const char *user_of(const struct blx__agent_entry *entry, const struct blx__service *service)
+{
+	if (service->seen_user[0] != '\0') {
+		return service->seen_user;
+	}
+	return entry->watch.run_user[0] != '\0' ? entry->watch.run_user : service->user;
+}
+
 static void call(struct blx__agent_copy *copy, const struct move *move,
 	const struct blx__service *service, enum blx__data_verb verb)
 {
@@ -105,6 +115,7 @@ static void call(struct blx__agent_copy *copy, const struct move *move,
 	memcpy(copy->id, move->id, strlen(move->id) + 1);
 	memcpy(copy->path, service->data.path, sizeof copy->path);
 	memcpy(copy->unit, move->entry->unit, sizeof copy->unit);
+	memcpy(copy->user, user_of(move->entry, service), sizeof copy->user);
 	copy->call = (struct blx__data_call){.verb = verb,
 		.claim = {.service = copy->migration.service,
 			.node = agent->node,
@@ -112,6 +123,7 @@ static void call(struct blx__agent_copy *copy, const struct move *move,
 			.kind = BLX__DATA_LOCAL,
 			.stamp = service->data_stamp},
 		.unit = copy->unit,
+		.user = copy->user,
 		.migration_id = copy->id,
 		.migration = &copy->migration,
 		.timeout_ms = copy->migration.state == BLX_MIGRATION_PREPARING ? CHECK_TIMEOUT_MS

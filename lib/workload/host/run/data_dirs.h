@@ -42,7 +42,8 @@ struct blx__data_call {
 	struct blx__data_claim claim;
 	const char *unit; /* both for the host's list */
 	const char *drbd;
-	const char *migration_id; /* these three are for a copy, else NULL */
+	const char *user; /* these four are for a copy, else NULL. Runs the unit; may be empty */
+	const char *migration_id;
 	const struct blx__migration *migration;
 	void (*progress)(struct blx__data_call *call); /* the result has changed */
 	uint32_t timeout_ms;
