@@ -3,8 +3,11 @@
 #include "cli.h"
 #include "definition.h"
 
+#include <poll.h>
+
 /* The limit for a read that only serves a hint. */
-#define HINT_MS 5000
+#define HINT_MS      5000
+#define HINT_POLL_MS 50
 
 /* ---- waiting -------------------------------------------------------------------- */
 
@@ -208,10 +211,49 @@ VERB(deploy_restart, VERB_CONNECTED | VERB_LONG)
 	return is_stopped ? out_done(ctx) : wait_if_asked(ctx);
 }
 
+/* Returns the secrets and files of which the last version has an older content than the store, as
+ * soon as the leader has compared them. NULL: that is not known. */
+static json_t *await_outdated_inputs(struct ctx *ctx)
+{
+	int64_t until_ms = ctx_now_ms() + HINT_MS;
+	const json_t *status = status_for_hints(ctx);
+
+	while (status_integer(status, "inputs_version") > 0 &&
+		status_integer(status, "inputs_version") < status_integer(status, "version")) {
+		if (ctx_now_ms() >= until_ms) {
+			return NULL;
+		}
+		(void)poll(NULL, 0, HINT_POLL_MS);
+		status = status_for_hints(ctx);
+	}
+	return json_object_get(status, "outdated_inputs");
+}
+
 VERB(deploy_rollback, VERB_MEMBER | VERB_LONG)
 {
 	uint64_t version = arg_number(ctx, OPT_TO, 1, INT64_MAX, 0);
+	const char *name = ctx->args.words[0];
+	json_t *outdated;
 
-	CALL(ctx, blx_rollout_rollback, ctx->args.words[0], version, ctx_left_ms(ctx));
-	return wait_if_asked(ctx);
+	if (opt_flag(&ctx->args, OPT_CURRENT_INPUTS)) {
+		CALL(ctx, blx_rollout_rollback_definition, name, version, ctx_left_ms(ctx));
+		return wait_if_asked(ctx);
+	}
+	CALL(ctx, blx_rollout_rollback, name, version, ctx_left_ms(ctx));
+	outdated = await_outdated_inputs(ctx);
+	if (json_array_size(outdated) == 0) {
+		return wait_if_asked(ctx);
+	}
+	hint(ctx,
+		"blixard: warning: the rollback returns to an old content of %s; \"blixard deploy "
+		"restart %s\" gives this definition the current secrets and files",
+		ctx_fill(ctx, outdated, "{:list}"), name);
+	if (opt_flag(&ctx->args, OPT_WAIT)) {
+		wait_for(ctx, 0);
+	}
+	progress_end();
+	return out_say(ctx,
+		json_pack("{s:s, s:o, s:O}", "done", ctx->verb->name, "name", out_json_text(name),
+			"outdated_inputs", outdated),
+		"");
 }

@@ -180,9 +180,14 @@ copy_key
 blx secret use-key "$dir/key"
 sed -i '$!d' "$dir/key"
 copy_key
-blx deploy rollback shop --to 1 --wait
+expect 0 "returns to an old content of /:secrets/shop/db" blx deploy rollback shop --to 1 --wait
 until_true 10 has_got shop "$(number "$(field 1 shop.1 node)")" 'a password' good
 shop_has '.version == 5 and .outdated_inputs == ["/:secrets/shop/db"]' || fail "the rollback has not held"
+diagnosed "blixard deploy restart shop" blx
+
+echo "-- the rollback of a definition gets the current secret"
+blx deploy rollback shop --to 1 --current-inputs --wait
+until_true 10 has_got shop "$(number "$(field 1 shop.1 node)")" 'another password' good
 
 echo "-- a removed file still starts a copy, and a removed secret takes its versions along"
 blx kv rm /:files/shop/conf

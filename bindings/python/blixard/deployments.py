@@ -212,10 +212,12 @@ class Deployments(Group[Mode]):
         return change(lib.blx_rollout_restart, text(name), ms(timeout))
 
     @method
-    def rollback(self, name: str, version: int = 0, *,
+    def rollback(self, name: str, version: int = 0, *, current_inputs: bool = False,
                  timeout: Duration | None = None) -> Request[None]:
-        """Returns to an earlier version, by default to the last complete one that differs."""
-        return change(lib.blx_rollout_rollback, text(name), unsigned(version), ms(timeout))
+        """Returns to an earlier version, by default to the last complete one that differs. With
+        current_inputs only its definition returns, and not its secrets and files."""
+        call = lib.blx_rollout_rollback_definition if current_inputs else lib.blx_rollout_rollback
+        return change(call, text(name), unsigned(version), ms(timeout))
 
     @method
     def remove(self, name: str, *, timeout: Duration | None = None) -> Request[None]:

@@ -189,6 +189,9 @@ static const struct {
 	[INPUT_WITHHELD] = {"input",
 		"Put a content that works: the next version of NAME gets whatever the store has. "
 		"See \"blixard deploy history NAME\"."},
+	[INPUT_ROLLED_BACK] = {"input", "If the store's content is right, as a new password is, "
+					"run \"blixard deploy restart "
+					"NAME\". Otherwise put the old content back."},
 	[SECRET_KEY] = {"secret-key",
 		"Copy /etc/blixard.key to that host, or keep these services away from it. If "
 		"blixard-agentd has the key as a credential, create that file empty."},

@@ -14,6 +14,7 @@ static void check_inputs(struct exam *exam, const char *name, const json_t *stat
 	const char *source =
 		json_string_value(json_array_get(json_object_get(status, "missing_inputs"), 0));
 	const char *rollout = blx__field_string(status, "rollout");
+	bool is_rolled_back = json_is_true(json_object_get(status, "rolled_back"));
 
 	if (strcmp(rollout, "Stopped") == 0) {
 		return;
@@ -22,7 +23,7 @@ static void check_inputs(struct exam *exam, const char *name, const json_t *stat
 		blx__exam_add(exam, WARNING, blx__exam_input(exam, source),
 			"the deployment %s cannot get a new version: there is no %s", name, source);
 	} else if (json_array_size(outdated) > 0 && strcmp(rollout, "Progressing") != 0) {
-		blx__exam_add(exam, WARNING, INPUT_WITHHELD,
+		blx__exam_add(exam, WARNING, is_rolled_back ? INPUT_ROLLED_BACK : INPUT_WITHHELD,
 			"the deployment %s runs with an older content of %s%s", name,
 			json_string_value(json_array_get(outdated, 0)),
 			json_array_size(outdated) > 1 ? " and more" : "");

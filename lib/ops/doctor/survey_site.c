@@ -75,8 +75,13 @@ static int add_deployment(blx_client *client, const char *name, const blx_read_o
 	char *text = NULL;
 	int rv = blx_deployment_status(client, name, opts, &text, error);
 	json_t *status = rv == 0 ? json_loads(text, 0, NULL) : NULL;
+	const json_t *versions = json_object_get(status, "versions");
+	const json_t *target = json_array_get(versions, json_array_size(versions) - 1);
 
 	blx_free(text);
+	if (blx__field_is(target, "cause", "Rollback")) {
+		(void)json_object_set_new(status, "rolled_back", json_true());
+	}
 	(void)json_object_del(status, "copies");
 	(void)json_object_del(status, "definition");
 	(void)json_object_del(status, "versions");

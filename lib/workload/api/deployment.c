@@ -4,8 +4,10 @@
 
 #include "client/kit/change.h"
 #include "core/base/opts.h"
+#include "store/record/deployment/serial.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 /* Takes the result of a setter of jansson. */
 static int changed(int rv, blx_error *error)
@@ -100,39 +102,88 @@ int blx_rollout_restart(blx_client *client, const char *name, uint32_t timeout_m
 	return steer(client, name, change_restart, NULL, timeout_ms, error);
 }
 
-static const struct blx__version *find_version(
-	const struct blx__deployment *deployment, uint64_t number)
+struct rollback {
+	uint64_t version;
+	bool is_of_definition; /* the copies get the current secrets and files */
+};
+
+/* An address belongs to the deployment, and to no copy. */
+static bool has_fields_of(const json_t *template, json_t *other)
 {
-	for (size_t i = 0; number != 0 && i < deployment->versions_count; i++) {
-		if ((uint64_t)deployment->versions[i].version == number) {
+	const char *field;
+	json_t *value;
+
+	json_object_foreach(other, field, value)
+	{
+		if (!blx__template_field_is_serial(field) && strcmp(field, "address") != 0 &&
+			!json_equal(value, json_object_get(template, field))) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* Skips the versions that differ from the target only by a restart, a secret or a file. */
+static const struct blx__version *find_other_definition(const struct blx__deployment *deployment)
+{
+	json_t *target = blx__deployment_target(deployment)->template;
+
+	for (size_t i = deployment->versions_count; i-- > 0;) {
+		const struct blx__version *version = &deployment->versions[i];
+
+		if (version->state == BLX__VERSION_COMPLETE &&
+			!(has_fields_of(version->template, target) &&
+				has_fields_of(target, version->template))) {
+			return version;
+		}
+	}
+	return NULL;
+}
+
+static const struct blx__version *find_version(
+	const struct blx__deployment *deployment, const struct rollback *rollback)
+{
+	for (size_t i = 0; i < deployment->versions_count; i++) {
+		if ((uint64_t)deployment->versions[i].version == rollback->version) {
 			return &deployment->versions[i];
 		}
 	}
-	return number != 0 ? NULL
-			   : blx__deployment_stable(
-				     deployment, blx__deployment_target(deployment)->digest);
+	if (rollback->version != 0) {
+		return NULL;
+	}
+	return rollback->is_of_definition ? find_other_definition(deployment)
+					  : blx__deployment_stable(deployment,
+						    blx__deployment_target(deployment)->digest);
 }
 
+/* Contents are kept for each template, so one with a new serial gets the current contents. */
 static int change_rollback(struct blx__deployment_edit *edit, blx_error *error)
 {
-	uint64_t number = *(const uint64_t *)edit->data;
-	const struct blx__version *from = find_version(&edit->before, number);
+	const struct rollback *rollback = edit->data;
+	const struct blx__version *from = find_version(&edit->before, rollback);
+	struct blx__version next = {.cause = BLX__CAUSE_ROLLBACK, .created_at = blx__wall_ns()};
 	int rv;
 
+	if (from == NULL && rollback->version != 0) {
+		return blx__error_set(error, BLX_ENOENT,
+			"it has no version %" PRIu64 "; see \"blixard deploy history %s\"",
+			rollback->version, edit->name);
+	}
 	if (from == NULL) {
-		return number != 0 ? blx__error_set(error, BLX_ENOENT,
-					     "it has no version %" PRIu64
-					     "; see \"blixard deploy history %s\"",
-					     number, edit->name)
-				   : blx__error_set(error, BLX_ENOENT,
-					     "no complete version differs from the current one");
+		return blx__error_set(error, BLX_ENOENT,
+			"no complete version differs from the current one%s",
+			rollback->is_of_definition ? " in its definition" : "");
+	}
+	next.from = from->version;
+	next.template = json_copy(from->template);
+	rv = json_object_size(next.template) == json_object_size(from->template) ? 0 : -1;
+	if (rv == 0 && rollback->is_of_definition) {
+		rv = json_object_set_new(next.template, BLX__TEMPLATE_RESTART,
+			json_integer(blx__deployment_target(&edit->before)->version + 1));
 	}
 	(void)json_object_del(edit->after, "paused");
-	rv = blx__deployment_add_version(
-		edit->after, &(struct blx__version){.cause = BLX__CAUSE_ROLLBACK,
-				     .from = from->version,
-				     .created_at = blx__wall_ns(),
-				     .template = from->template});
+	rv = rv != 0 ? rv : blx__deployment_add_version(edit->after, &next);
+	json_decref(next.template);
 	return changed(
 		rv != 0 ? rv : json_object_set_new(last_version(edit), "promoted", json_true()),
 		error);
@@ -141,5 +192,13 @@ static int change_rollback(struct blx__deployment_edit *edit, blx_error *error)
 int blx_rollout_rollback(blx_client *client, const char *name, uint64_t version,
 	uint32_t timeout_ms, blx_error *error)
 {
-	return steer(client, name, change_rollback, &version, timeout_ms, error);
+	return steer(client, name, change_rollback, &(struct rollback){version, false}, timeout_ms,
+		error);
+}
+
+int blx_rollout_rollback_definition(blx_client *client, const char *name, uint64_t version,
+	uint32_t timeout_ms, blx_error *error)
+{
+	return steer(client, name, change_rollback, &(struct rollback){version, true}, timeout_ms,
+		error);
 }

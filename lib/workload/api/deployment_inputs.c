@@ -54,6 +54,11 @@ json_t *blx__deployment_add_inputs(const struct blx__deployment *record, json_t 
 			return NULL;
 		}
 	}
+	if (json_object_set_new(
+		    status, "inputs_version", json_integer(blx__binding_version(record))) != 0) {
+		json_decref(status);
+		return NULL;
+	}
 	return status;
 }
 

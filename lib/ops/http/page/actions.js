@@ -60,7 +60,7 @@ export const ACTIONS = {
 		pause: ["Pause", "No further copy is replaced until it is resumed."],
 		resume: ["Resume", "The rollout continues."],
 		promote: ["Promote", "All copies get the version of the canaries."],
-		rollback: ["Roll back", "A rollout gives all copies an earlier definition.", chooseVersion],
+		rollback: ["Roll back", "A rollout gives all copies an earlier definition, with its old secrets and files.", chooseVersion],
 	},
 	jobs: {
 		run: ["Run", "A run starts as soon as no other one is active."],

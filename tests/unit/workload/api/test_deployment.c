@@ -150,6 +150,28 @@ Test(deployment, a_rollback_takes_one_of_the_last_ten_versions)
 	one_says(&one, blx_deployment_wait(one.client, "app", 0, ONE_LONG_MS, &one.error), 0, "");
 }
 
+Test(deployment, a_rollback_of_the_definition_skips_versions_with_the_same_one)
+{
+	json_t *status;
+	json_t *last;
+
+	(void)one_put(&one, "/:deployments/app",
+		quoted("{'copies': 0, 'wanted': 'Stopped', 'versions': ["
+		       "{'version': 1, 'state': 'Complete', 'template': {'cpu': 1}},"
+		       "{'version': 2, 'state': 'Complete', 'template': {'cpu': 2}},"
+		       "{'version': 3, 'state': 'Complete', 'template': {'cpu': 2, 'restart': "
+		       "3}}]}"));
+	one_says(&one,
+		blx_rollout_rollback_definition(one.client, "app", 0, ONE_LONG_MS, &one.error), 0,
+		"");
+	status = status_of("app");
+	last = json_array_get(json_object_get(status, "versions"), 3);
+	is_json(json_object_get(last, "from"), "1");
+	is_json(json_object_get(last, "cause"), "'Rollback'");
+	is_json(json_object_get(last, "service"), "{'cpu': 1}");
+	json_decref(status);
+}
+
 Test(deployment, a_version_without_a_node_fails_unless_it_is_paused)
 {
 	one_says(&one, define("app", "{'copies': 0, 'update': {'healthy_for': 0, 'deadline': 1}}"),
