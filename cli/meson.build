@@ -30,7 +30,7 @@ cli_verbs = files('acl/acl.c', 'apply/apply.c', 'apply/content.c', 'bench/bench.
   'secret/secrets.c', 'shard/shard_status.c', 'shard/shards.c', 'shell/complete.c', 'shell/completion.c',
   'shell/offer.c', 'shell/shell.c', 'snapshot/snapshot.c', 'sql/sql.c', 'status/board.c', 'status/doctor.c',
   'status/ls.c', 'status/named.c',
-  'status/metrics.c', 'status/top.c', 'svc/constraints.c', 'svc/data.c',
+  'status/metrics.c', 'status/top.c', 'svc/constraints.c', 'svc/data.c', 'svc/data_copies.c',
   'svc/data_warning.c', 'svc/definition.c', 'svc/diff.c', 'svc/endpoints.c',
   'svc/exec.c',
   'svc/logs.c', 'svc/service_rm.c', 'svc/service_set.c', 'svc/services.c', 'svc/stay.c', 'svc/svc.c',

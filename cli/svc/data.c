@@ -147,23 +147,51 @@ static void print_data(const struct ctx *ctx, const json_t *root)
 		&table, "late writes", status_flag(root, "allow_late_writes") ? "allowed" : "");
 	out_table_add_field(&table, "advice", status_text(root, "advice"));
 	out_table_print(&table);
+	if (status_count(root, "copies") > 0) {
+		(void)putchar('\n');
+		data_copies_print(
+			ctx, stdout, json_object_get(root, "copies"), status_text(root, "name"));
+	}
 }
 
-static int show_data(struct ctx *ctx, const char *name)
+static const blx_record *read_service(const struct ctx *ctx, const char *name)
 {
 	const blx_record *record = ctx_record(ctx, BLX_RECORD_SERVICE, name, READ_LATEST(ctx));
-	json_t *service;
-	json_t *data;
 
 	if (record == NULL) {
-		return ctx->error->code == BLX_ENOENT
-			       ? fail_with(ctx, BLX_ENOENT, "Service not found: %.64s", name)
-			       : fail(ctx, ctx->error);
+		quit(ctx, ctx->error->code == BLX_ENOENT
+				  ? fail_with(ctx, BLX_ENOENT, "Service not found: %.64s", name)
+				  : fail(ctx, ctx->error));
 	}
-	service = record_get(ctx, record, NULL);
-	data = record_get(ctx, record, "data");
+	return record;
+}
+
+static json_t *list_copies(struct ctx *ctx, const char *name, const json_t *service)
+{
+	json_t *copies = status_has_text(json_object_get(service, "data"), "path")
+				 ? data_copies_ask(ctx, name)
+				 : KEEP(ctx, json_array());
+
+	FOREACH_ITEM (copy, copies) {
+		const char *newer =
+			data_copies_newer(copies, name, service, status_text(copy, "node"));
+
+		ctx_set(ctx, copy, "older_than",
+			KEEP(ctx, out_json_text(newer != NULL ? newer : "")));
+	}
+	return copies;
+}
+
+/* copies is NULL if the hosts were not asked. */
+static int show_data(struct ctx *ctx, const char *name, json_t *copies, const char *warning)
+{
+	const blx_record *record = read_service(ctx, name);
+	json_t *service = record_get(ctx, record, NULL);
+	json_t *data = record_get(ctx, record, "data");
+
 	return out_show(ctx,
-		json_pack("{s:o, s:s, s:s, s:s, s:b, s:O, s:O, s:O, s:s, s:O, s:s, s:I, s:I, s:o}",
+		json_pack("{s:o, s:s, s:s, s:s, s:b, s:O, s:O, s:O, s:s, s:O, s:s, s:I, s:I, s:o, "
+			  "s:O*, s:s*}",
 			"name", out_json_text(name), "kind", kind_of(data), "path",
 			status_text(data, "path"), "drbd", status_text(data, "drbd"),
 			"allow_late_writes", status_flag(data, "allow_late_writes"), "parts",
@@ -174,8 +202,63 @@ static int show_data(struct ctx *ctx, const char *name)
 			blx_record_text(record, "owner"), "epoch",
 			(json_int_t)blx_record_integer(record, "epoch"), "revision",
 			(json_int_t)blx_record_revision(record), "advice",
-			out_json_text(advice_of(ctx, name, service))),
+			out_json_text(advice_of(ctx, name, service)), "copies", copies, "warning",
+			warning),
 		print_data);
+}
+
+/* ---- a choice ---------------------------------------------------------------------- */
+
+/* Returns NULL unless the copy of the node is known to be older than another. */
+static const char *warning_of(const struct ctx *ctx, const json_t *copies, const char *name,
+	const json_t *service, const char *node)
+{
+	const char *newer = data_copies_newer(copies, name, service, node);
+	bool is_node = false;
+
+	FOREACH_ITEM (copy, copies) {
+		is_node = is_node || status_is(copy, "node", node);
+	}
+	/* The call itself refuses a name that is no node's. */
+	if (newer == NULL || (!is_node && json_array_size(copies) > 0)) {
+		return NULL;
+	}
+	return ctx_format(ctx,
+		"%s has a newer copy (%s) than %s (%s); a start on %s gives up the later writes",
+		newer, data_copies_describe(ctx, copies, name, newer), node,
+		data_copies_describe(ctx, copies, name, node), node);
+}
+
+/* Asks on a terminal, and quits unless the operator agrees. Returns whether it has asked. */
+static bool confirm_choice(
+	struct ctx *ctx, const json_t *copies, const char *name, const char *warning)
+{
+	char answer[8] = "";
+
+	if (ctx->json || !isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
+		return false;
+	}
+	data_copies_print(ctx, stderr, copies, name);
+	out_text(stderr, warning);
+	(void)fputs(".\nTake the older copy? [y/N] ", stderr);
+	if (fgets(answer, sizeof answer, stdin) == NULL ||
+		(strcasecmp(answer, "y\n") != 0 && strcasecmp(answer, "yes\n") != 0)) {
+		hint(ctx, "nothing was changed");
+		quit(ctx, EXIT_FAILED);
+	}
+	ctx_restart(ctx);
+	return true;
+}
+
+/* Returns the node whose copy will be the only one that counts; NULL: the request chooses none. A
+ * tool that replicates waits for the other requests, so they ask no host. */
+static const char *chosen_node(const char *const nodes[], const json_t *service)
+{
+	return nodes[BLX_DATA_ACCEPTED] != NULL ? nodes[BLX_DATA_ACCEPTED]
+	       : status_count(service, "data_nodes") == 0 &&
+			       status_integer(json_object_get(service, "data_stamp"), "id") != 0
+		       ? nodes[BLX_DATA_CURRENT]
+		       : NULL;
 }
 
 /* A Secondary that is cut off still calls its disk UpToDate, so a person easily takes it for
@@ -208,6 +291,9 @@ VERB(svc_data, VERB_MEMBER)
 	const char *name = ctx->args.words[0];
 	const char *current = nodes[BLX_DATA_CURRENT];
 	bool is_conditional = owner != NULL || epoch != 0 || revision != 0;
+	const char *warning = NULL;
+	json_t *copies = NULL;
+	bool has_asked;
 	const char *given[2];
 	size_t count = opt_values(&ctx->args, OPT_OUTDATED, given, 2) +
 		       opt_values(&ctx->args, OPT_CURRENT, given, 2) +
@@ -224,11 +310,22 @@ VERB(svc_data, VERB_MEMBER)
 			"counts again after its resync, or give those writes up with --accept",
 			current);
 	}
+	if (nodes[BLX_DATA_OUTDATED] == NULL) {
+		const json_t *service = record_get(ctx, read_service(ctx, name), NULL);
+		const char *chosen = chosen_node(nodes, service);
+
+		copies = count == 0 || chosen != NULL ? list_copies(ctx, name, service) : NULL;
+		warning = chosen != NULL ? warning_of(ctx, copies, name, service, chosen) : NULL;
+	}
+	has_asked = warning != NULL && confirm_choice(ctx, copies, name, warning);
 	for (int state = BLX_DATA_OUTDATED; state <= BLX_DATA_ACCEPTED; state++) {
 		if (nodes[state] != NULL) {
 			CALL(ctx, blx_service_set_data_state, name, nodes[state], state, owner,
 				epoch, revision, ctx_left_ms(ctx));
 		}
 	}
-	return show_data(ctx, name);
+	if (warning != NULL && !has_asked) {
+		hint(ctx, "blixard: warning: %s", warning);
+	}
+	return show_data(ctx, name, copies, warning);
 }

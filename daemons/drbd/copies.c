@@ -236,11 +236,11 @@ bool drbd_check_disk(struct drbd *drbd)
 			  (drbd_is(disk, "UpToDate") || drbd_is(disk, "Consistent"));
 
 	if (is_outdated || is_unknown || drbd_is_unconfirmed(drbd)) {
-		return drbd_is_accepted(drbd) ||
-		       drbd_fail(drbd,
-			       "the disk is %s and may lack writes; bring the peer back, or run "
-			       "\"blixard svc data %s --accept %s\"",
-			       disk, drbd->service, drbd->node);
+		return drbd_is_accepted(drbd) || drbd_fail(drbd,
+							 "the disk is %s and may lack writes; wait "
+							 "for the peer. Only if that is "
+							 "lost: blixard svc data %s --accept %s",
+							 disk, drbd->service, drbd->node);
 	}
 	if (drbd_is(disk, "UpToDate") || drbd_is(disk, "Consistent")) {
 		return true;

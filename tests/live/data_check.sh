@@ -88,7 +88,12 @@ until_true 30 is_trusted
 b svc stop old --wait
 
 echo "-- the copy that an acceptance replaces is named, once the accepted one has started"
-b svc data old --accept n2
+copies_are() { [ "$(b svc data old -o json | jq -c "[.copies[] | $1]")" = "$2" ] || fail "$(b svc data old)"; }
+copies_are '[.node, .content, .stamp.state, .files, .older_than]' \
+	'[["n1","files","current",1,""],["n2","missing",null,null,"n1"],["n3","unknown",null,null,"n1"]]'
+expect 1 "Take the older copy?" script -qec "$(printf '%q ' "$BLIXARD" --socket "$dir/h1/sock") svc data old --accept n2" /dev/null <<<n
+[ "$(b svc data old -o json | jq -r .accepted)" = "" ] || fail "a choice that was not confirmed has been made"
+expect 0 "n1 has a newer copy (0 B in 1 file, stamp: serial" b svc data old --accept n2 </dev/null
 [ "$(b svc data old -o json | jq -c '[.current, .left]')" = '[["n1"],[]]' ] || fail "$(b svc data old)"
 b svc start old --wait
 [ "$(b svc data old -o json | jq -c '[.current, .left]')" = '[["n2"],["n1"]]' ] || fail "$(b svc data old)"

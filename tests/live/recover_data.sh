@@ -75,9 +75,9 @@ until_true 30 has_starts 1 kept 2
 
 echo "-- the hosts know the data that was declared or accepted after the backup"
 until_true 30 says undeclared "n2 has run it with data in /run/undeclared"
-b svc data replaced --current n1
+expect 0 "n2 has a newer copy" b svc data replaced --current n1 </dev/null
 until_true 30 says replaced "blixard svc data replaced --accept n2"
-b svc data replaced --accept n2
+b svc data replaced --accept n2 -o json | jq -e '.warning == null' || fail "the newer copy gets a warning"
 until_true 30 has_starts 2 replaced 2
 has_starts 1 replaced 1 || fail "the service has started on the copy that was given up"
 

@@ -16,11 +16,18 @@ then one runs on c within 3 s
 when the directory /two on a is filled
 when the directory /two on b is filled
 given two is to run data {"path":"/two"}
-then two says both a and b have files in /two within 3 s
-then two says blixard svc data two --accept NODE
+then two says /two has files without a stamp on a, b; within 3 s
+then two says "blixard svc data two", then add --accept NODE
 then two runs nowhere for 20 s
 when a client sets data_accepted of two to b
 then two runs on b within 3 s
+
+# The service was removed, and is defined again. Only the last host has its data.
+when the directory /one on c gets a snapshot as /again on c
+when the directory /again on a is filled
+when the directory /again on b is filled
+given again is to run data {"path":"/again"}
+then again says /again has stamped data on c; files without a stamp on a, b; within 3 s
 
 # Files on a node that the service must not have are not its own.
 when the directory /far on a is filled
@@ -64,5 +71,5 @@ then the directory /one on c is sent within 15 s
 when the directory /one on c gets a snapshot as /moved on c
 when the directory /moved on b is filled
 given moved is to run data {"path":"/moved"}
-then moved says c has a copy from a move in /moved within 3 s
+then moved says /moved has a copy from a move on c; files without a stamp on b; within 3 s
 then moved runs nowhere for 20 s

@@ -26,6 +26,7 @@ then web runs on a within 3 s
 when host a shuts down
 then db says its data is on a, which is shutting down within 3 s
 then db runs nowhere for 60 s
+then db says has not booted since; it starts by itself when a is ready
 then web runs nowhere
 when host a boots
 then db runs on a within 10 s
@@ -34,7 +35,7 @@ then web runs on a within 3 s
 # It waits for a lost host, and says how to go on without it.
 when host a is cut off
 then db says its data is on a, which is Failed within 60 s
-then db says blixard svc data db --accept NODE
+then db says Only if it is lost for good: blixard svc data db --accept NODE
 when 10 s pass
 then nothing is written for 30 s
 then db runs nowhere

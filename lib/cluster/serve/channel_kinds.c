@@ -13,6 +13,7 @@
 #include "store/record/deployment/copy.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/structs.h"
+#include "store/record/service/data_dir.h"
 #include "store/record/service/definition.h"
 #include "store/record/service/unit_of.h"
 #include "store/request/disk_copy.h"
@@ -87,6 +88,25 @@ static int add_exec(const struct source *source, json_t *request, blx_error *err
 	return add(request, json_pack("{s:s}", "unit", unit));
 }
 
+static int add_data(const struct source *source, json_t *request, blx_error *error)
+{
+	const struct blx__service *service = source->record;
+	enum blx__data_kind kind = blx__data_kind(&service->data);
+	char unit[BLX_UNIT_NAME_SIZE];
+
+	if (kind == BLX__DATA_NONE) {
+		return blx__error_set(error, BLX_ECONFLICT, "it declares no directory");
+	}
+	blx__unit_of(source->spec->name, service, unit);
+	return add(request,
+		json_pack("{s:s, s:s, s:s, s:s, s:i, s:s, s:b}", "service", source->spec->name,
+			"node", source->node, "unit", unit, "path", service->data.path, "kind",
+			(int)kind, "drbd", service->data.drbd, "has_run",
+			strcmp(service->node, source->node) == 0 &&
+				service->seen != BLX_SERVICE_STOPPED &&
+				service->seen != BLX_SERVICE_FAILED));
+}
+
 static int add_inspect(const struct source *source, json_t *request, blx_error *error)
 {
 	(void)error;
@@ -144,6 +164,9 @@ static const struct kind {
 				       .is_two_way = true, .is_shared = true,
 				       .idle_ms = BLX__EXEC_IDLE_MS, .socket = BLX__EXEC_SOCKET},
 		BLX_RECORD_SERVICE, add_exec},
+	[BLX__CHANNEL_DATA] = {{"inspect the data of", "inspect", BLX__RIGHT_SVC,
+				       .socket = BLX__DATA_SOCKET},
+		BLX_RECORD_SERVICE, add_data},
 	[BLX__CHANNEL_INSPECT] = {{"inspect", "inspect", BLX__RIGHT_READ}, BLX_RECORD_VM,
 		add_inspect},
 	[BLX__CHANNEL_CONSOLE] = {{"open the console of", "console", BLX__RIGHT_VM,

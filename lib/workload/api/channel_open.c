@@ -123,6 +123,20 @@ int blx_vm_logs_open(blx_client *client, const char *name, const blx_logs_opts *
 	return open_logs(client, to, opts, ret_channel, error);
 }
 
+int blx_service_inspect_data(blx_client *client, const char *name, const char *node,
+	uint32_t timeout_ms, char **ret_json, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	struct blx__channel_to to = {"inspect the data of", name, node, .kind = BLX__CHANNEL_DATA};
+
+	if (client == NULL || name == NULL || node == NULL || ret_json == NULL) {
+		return blx__error_set(error, BLX_EINVAL,
+			"inspect data: client, name, node and ret_json must not be NULL");
+	}
+	return open_answered(client, to, timeout_ms, NULL, ret_json, error);
+}
+
 int blx_vm_console_open(blx_client *client, const char *name, uint32_t timeout_ms,
 	blx_channel **ret_channel, blx_error *error)
 {

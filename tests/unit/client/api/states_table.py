@@ -66,7 +66,7 @@ READS = set("""
     blx_place_model_read blx_ready_wait blx_record_get blx_service_can_run blx_service_is_on
     blx_place_model_read_for
     blx_place_model_update blx_metrics_text blx_shard_locate blx_shard_status blx_shard_wait
-    blx_service_exec
+    blx_service_exec blx_service_inspect_data
     blx_service_logs_open blx_vm_balloon blx_vm_console_open blx_vm_inspect blx_vm_logs_open
     blx_region_diff blx_region_status blx_lease_renew_async blx_service_release blx_staleness_get
     blx_node_schedule_backups blx_snapshot_save_stale blx_secret_list
@@ -79,7 +79,7 @@ READS = set("""
 ALONE = set("""
     blx_cache_open blx_call blx_host_drain_wait blx_member_rotate_key blx_snapshot_save_stale blx_status
     blx_allow_list_ask blx_metrics_text blx_staleness_get blx_watch_open
-    blx_service_exec
+    blx_service_exec blx_service_inspect_data
     blx_service_logs_open blx_vm_balloon blx_vm_console_open blx_vm_inspect blx_vm_logs_open
 """.split())
 

@@ -123,6 +123,10 @@ Test(channel, failures_name_the_operation_the_node_and_the_cause, .init = begin,
 	answer_with("{\"code\":");
 	cr_assert_eq(answered(inspect("v", NULL, &json)), BLX_ESESSION);
 	cr_assert_eq(inspect("v", "b", &json), BLX_ENOTMEMBER);
+	cr_assert_eq(
+		blx_service_inspect_data(one.client, "none", "a", ONE_LONG_MS, &json, &one.error),
+		BLX_ENOENT);
+	cr_assert_str_eq(one.error.message, "inspect the data of none on a: it is not defined");
 	cr_assert_eq(inspect("new", NULL, &json), BLX_ENOENT);
 	cr_assert_eq(unlink(one.helper_path), 0);
 	cr_assert_eq(inspect("v", NULL, &json), BLX_ENOSYS);

@@ -9,6 +9,7 @@
 #include "store.h"
 #include "store/machine/shard/catalog.h"
 #include "store/request/channel.h"
+#include "store/record/service/data_dir.h"
 #include "store/request/exec.h"
 #include "support/desk.h"
 #include "support/pipe_net.h"
@@ -514,6 +515,28 @@ Test(channels, a_command_needs_the_rights_of_a_definition_and_ends_with_its_clie
 	cr_assert_eq(write_at(2, 0, "a"), BLX_ESESSION);
 	allow("/:services/**", "svc");
 	cr_assert_eq(write_at(1, 1, "b"), BLX_EPERM);
+	net.net.ops->listener_close(listener);
+}
+
+Test(channels, an_inspection_of_data_needs_svc_and_names_the_declared_directory, .init = begin,
+	.fini = end)
+{
+	struct blx__listener *listener = NULL;
+
+	cr_assert_eq(net.net.ops->listen(
+			     &net.net, "unix:" BLX__DATA_SOCKET, on_accept, NULL, &listener, NULL),
+		0);
+	put("/:services/db", "{\"data\":{\"path\":\"/d\"}}");
+	put("/:services/plain", "{}");
+	allow("/**", "read");
+	cr_assert_eq(OPEN(1, DATA, "db"), BLX_EPERM);
+	allow("/:services/**", "svc");
+	cr_assert_eq(OPEN(1, DATA, "plain"), BLX_ECONFLICT);
+	cr_assert_eq(OPEN(1, DATA, "db"), 0, "%s", last->text);
+	cr_assert(has_heard(
+		"{\"verb\":\"inspect\",\"name\":\"db\",\"service\":\"db\",\"node\":\"n1\","
+		"\"unit\":\"db.service\",\"path\":\"/d\",\"kind\":1,\"drbd\":\"\","
+		"\"has_run\":false}\n"));
 	net.net.ops->listener_close(listener);
 }
 

@@ -5,25 +5,51 @@
 #include "placement/place.h"
 #include "store/record/service/data_define.h"
 #include "store/record/service/explanation.h"
+#include "store/record/table/names.h"
 #include "workload/leader/decide/place/newer_data.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 /* Healthy hosts report within this time. No record explains a shorter wait. */
-#define QUIET_NS ((int64_t)(3 * BLX__NS_PER_S))
+#define QUIET_NS  ((int64_t)(3 * BLX__NS_PER_S))
 
-#define ACCEPT   "blixard svc data %.63s --accept NODE"
+#define ACCEPT    "blixard svc data %.63s --accept NODE"
+
+#define NAMED_MAX 4
+
+/* Long names cut the cause, because the remedy must work when it is pasted. */
+__attribute__((format(printf, 3, 4))) static void explain(
+	struct blx__why *why, const char *cause, const char *remedy_format, ...)
+{
+	char remedy[sizeof why->text - 64];
+	va_list args;
+
+	va_start(args, remedy_format);
+	(void)vsnprintf(remedy, sizeof remedy, remedy_format, args);
+	va_end(args);
+	(void)snprintf(why->text, sizeof why->text - strlen(remedy), "%s", cause);
+	blx__text_cut_whole(why->text);
+	memcpy(why->text + strlen(why->text), remedy, strlen(remedy) + 1);
+}
 
 /* ---- the first start ------------------------------------------------------------- */
 
-/* What the hosts have reported. The names are borrowed from the model; NULL: there is none. */
+/* The names are borrowed from the model. */
+struct names {
+	const char *first[NAMED_MAX];
+	size_t count;
+};
+
+/* The nodes by what their hosts have reported. */
 struct reports {
-	const char *candidates[2]; /* the first nodes that have something at the path */
-	const char *hidden;        /* a node that cannot tell */
-	const char *sent;          /* one with a copy that a move has flagged */
-	const char *lost;          /* one that has not reported, and will not */
-	const char *pending;       /* one that has not reported yet */
+	struct names stamped;
+	struct names sent; /* a move has flagged their copies */
+	struct names unstamped;
+	struct names hidden;  /* they cannot tell */
+	struct names lost;    /* they have not reported, and will not */
+	struct names pending; /* they have not reported yet */
 };
 
 static bool is_excluded(const struct blx__service *service, const char *node)
@@ -62,14 +88,14 @@ static bool is_rejoining(
 static struct reports collect_reports(
 	const blx_place_model *model, const struct blx__hand *hand, int64_t token)
 {
-	struct reports reports = {.hidden = NULL};
+	struct reports reports = {.stamped.count = 0};
 
 	for (size_t i = 0; i < model->nodes_count; i++) {
 		const struct blx__plan_node *node = &model->nodes[i];
 		const char *name = blx__word_text(&model->words, node->name);
 		struct blx__unit_row row = blx__model_unit_row(model, node, hand->name);
 		int content = row.data_token == token ? row.data : BLX__CONTENT_UNKNOWN;
-		const char **slot = NULL;
+		struct names *slot = NULL;
 
 		if (node->drivers_only || is_excluded(hand->service, name)) {
 			continue;
@@ -83,7 +109,8 @@ static struct reports collect_reports(
 				       ? &reports.pending
 				       : NULL;
 		} else if (content == BLX__CONTENT_UNSTAMPED || content == BLX__CONTENT_STAMPED) {
-			slot = &reports.candidates[reports.candidates[0] != NULL];
+			slot = content == BLX__CONTENT_STAMPED ? &reports.stamped
+							       : &reports.unstamped;
 		} else if (content == BLX__CONTENT_SENT) {
 			slot = &reports.sent;
 		} else if (content == BLX__CONTENT_HIDDEN && !lacks_unit(&row)) {
@@ -91,43 +118,78 @@ static struct reports collect_reports(
 		} else if (content == BLX__CONTENT_UNKNOWN && !lacks_unit(&row)) {
 			slot = blx__plan_is_lost(node) ? &reports.lost : &reports.pending;
 		}
-		if (slot != NULL && *slot == NULL) {
-			*slot = name;
+		if (slot != NULL && slot->count++ < NAMED_MAX) {
+			slot->first[slot->count - 1] = name;
 		}
 	}
 	return reports;
 }
 
-/* Returns false if nothing holds up the start. */
+/* Appends a clause such as "a stamp on n1, n2". */
+static void append_names(char *text, size_t size, const char *what, const struct names *names)
+{
+	for (size_t i = 0; i < names->count && i < NAMED_MAX; i++) {
+		size_t len = strlen(text);
+
+		(void)snprintf(text + len, size - len, "%s%s%s",
+			i > 0     ? ", "
+			: len > 0 ? "; "
+				  : "",
+			i > 0 ? "" : what, names->first[i]);
+	}
+	if (names->count > NAMED_MAX) {
+		size_t len = strlen(text);
+
+		(void)snprintf(text + len, size - len, " and %zu more", names->count - NAMED_MAX);
+	}
+}
+
+/* The copies that a service has used come first, so that no long list hides them. */
+static void explain_copies(
+	const struct reports *reports, const struct blx__hand *hand, struct blx__why *ret_why)
+{
+	char copies[BLX__DETAIL_MAX] = "";
+	char cause[2 * BLX__DETAIL_MAX];
+
+	append_names(copies, sizeof copies, "stamped data on ", &reports->stamped);
+	append_names(copies, sizeof copies, "a copy from a move on ", &reports->sent);
+	append_names(copies, sizeof copies, "files without a stamp on ", &reports->unstamped);
+	append_names(copies, sizeof copies, "no answer from ", &reports->lost);
+	append_names(copies, sizeof copies, "unknown on ", &reports->hidden);
+	(void)snprintf(cause, sizeof cause, "%.56s has %s", hand->service->data.path, copies);
+	explain(ret_why, cause, "; compare by \"blixard svc data %.63s\", then add --accept NODE",
+		hand->name);
+}
+
+/* Returns false if nothing holds up the start. A copy from a move is the current one too, until the
+ * next start. */
 static bool explain_reports(
 	const struct reports *reports, const struct blx__hand *hand, struct blx__why *ret_why)
 {
 	const char *path = hand->service->data.path;
+	char cause[BLX__DETAIL_MAX];
 
 	ret_why->reason = BLX_REASON_NO_DATA;
-	if (reports->candidates[1] != NULL) {
-		(void)snprintf(ret_why->text, sizeof ret_why->text,
-			"both %.24s and %.24s have files in %.56s; name the right copy: " ACCEPT,
-			reports->candidates[0], reports->candidates[1], path, hand->name);
-	} else if (reports->lost != NULL) {
-		(void)snprintf(ret_why->text, sizeof ret_why->text,
-			"%.32s does not answer, and may have data in %.56s; name the right "
-			"copy: " ACCEPT,
-			reports->lost, path, hand->name);
-	} else if (reports->hidden != NULL) {
-		(void)snprintf(ret_why->text, sizeof ret_why->text,
-			"%.24s cannot look into %.40s: a mount is down, or its allow list lacks a "
-			"data line; or name the right copy: " ACCEPT,
-			reports->hidden, path, hand->name);
-	} else if (reports->pending != NULL) {
+	if (reports->pending.count > 0) { /* a choice must have all copies before it */
 		ret_why->reason = BLX_REASON_GATE_PENDING;
 		(void)snprintf(ret_why->text, sizeof ret_why->text,
 			"the first start waits for %.63s to report what it has in %.120s",
-			reports->pending, path);
-	} else if (reports->sent != NULL) { /* until the next start, it is the current one too */
-		(void)snprintf(ret_why->text, sizeof ret_why->text,
-			"%.32s has a copy from a move in %.56s; name the right copy: " ACCEPT,
-			reports->sent, path, hand->name);
+			reports->pending.first[0], path);
+	} else if (reports->stamped.count + reports->unstamped.count > 1 ||
+		   reports->sent.count > 0) {
+		explain_copies(reports, hand, ret_why);
+	} else if (reports->lost.count > 0) {
+		(void)snprintf(cause, sizeof cause,
+			"%.63s does not answer, and may have data in %.56s", reports->lost.first[0],
+			path);
+		explain(ret_why, cause, "; wait for that host. Only if it has none: " ACCEPT,
+			hand->name);
+	} else if (reports->hidden.count > 0) {
+		(void)snprintf(cause, sizeof cause,
+			"%.32s cannot look into %.40s: a mount is down, or its allow list lacks a "
+			"data line",
+			reports->hidden.first[0], path);
+		explain(ret_why, cause, "; mend that, or name the right copy: " ACCEPT, hand->name);
 	} else {
 		return false;
 	}
@@ -175,6 +237,7 @@ static bool has_first_copy(struct blx__scene *scene, const struct blx__scene_ser
 	struct reports reports;
 	struct blx__hand hand;
 	struct blx__why why;
+	const char *only; /* the node that has files, unless the start waits */
 	bool is_changed;
 	bool waits;
 
@@ -183,14 +246,14 @@ static bool has_first_copy(struct blx__scene *scene, const struct blx__scene_ser
 	}
 	reports = collect_reports(model, &hand, service->data_token);
 	waits = explain_reports(&reports, &hand, &why);
+	only = reports.stamped.count > 0 ? reports.stamped.first[0] : reports.unstamped.first[0];
 	if (waits) {
 		is_changed = explain_wait(&hand, service, &why);
 	} else {
-		is_changed = reports.candidates[0] != NULL;
+		is_changed = only != NULL;
 	}
 	if (is_changed && !waits) { /* as if the operator had started it there */
-		(void)snprintf(hand.service->prefer, sizeof hand.service->prefer, "%s",
-			reports.candidates[0]);
+		(void)snprintf(hand.service->prefer, sizeof hand.service->prefer, "%s", only);
 		blx__explanations_clear(hand.service);
 	}
 	if (is_changed && moves != NULL) {
@@ -198,7 +261,7 @@ static bool has_first_copy(struct blx__scene *scene, const struct blx__scene_ser
 	} else {
 		blx__hand_drop(&hand);
 	}
-	return !waits && reports.candidates[0] == NULL;
+	return !waits && only == NULL;
 }
 
 bool blx__data_is_located(struct blx__scene *scene, const struct blx__scene_service *service,
@@ -238,6 +301,41 @@ static bool is_only_drained(const struct blx__plan_node *node)
 	       !node->maintenance;
 }
 
+/* Only an operator knows whether a host that has failed will return. A host that is shutting down,
+ * has just rejoined, or still answers is no reason to give up its data. */
+static bool may_be_lost(const struct blx__plan_node *node)
+{
+	return node == NULL || node->gone || node->evicted ||
+	       (!node->shutting_down && !node->maintenance &&
+		       (node->status == BLX_HOST_FAILED || node->health == BLX_HEALTH_FAILED));
+}
+
+/* state is the rest of a sentence about the first node of the tie. */
+static void explain_absence(const struct blx__hand *hand, const struct blx__plan_node *node,
+	const struct blx__data_tie *tie, const char *state, struct blx__why *why)
+{
+	const char *name = tie->nodes[0];
+	bool has_rejoined = node != NULL && node->gone && is_rejoining(hand->scene, node, name);
+	char cause[BLX__DETAIL_MAX];
+
+	if (is_only_drained(node)) {
+		(void)snprintf(why->text, sizeof why->text,
+			"its data is on %.63s, which is Draining; to start it there: blixard node "
+			"undrain %.63s",
+			name, name);
+		return;
+	}
+	(void)snprintf(cause, sizeof cause, "its data is on %.63s%s, which %.100s", name,
+		tie->count > 1 ? " (and others)" : "",
+		has_rejoined ? "has joined, and waits for its node" : state);
+	if (!has_rejoined && may_be_lost(node)) {
+		explain(why, cause, "; wait for that host. Only if it is lost for good: " ACCEPT,
+			hand->name);
+	} else {
+		explain(why, cause, "; it starts by itself when %.63s is ready", name);
+	}
+}
+
 static void explain_tie(
 	const blx_place_plan *plan, const struct blx__hand *hand, struct blx__why *why)
 {
@@ -259,17 +357,7 @@ static void explain_tie(
 			hand->name, needs_acceptance ? "--accept" : "--current");
 		return;
 	}
-	if (is_only_drained(blx__model_node(plan->model, tie->nodes[0]))) {
-		(void)snprintf(why->text, sizeof why->text,
-			"its data is on %.63s, which is Draining; to start it there: blixard node "
-			"undrain %.63s",
-			tie->nodes[0], tie->nodes[0]);
-		return;
-	}
-	(void)snprintf(why->text, sizeof why->text,
-		"its data is on %.32s%s, which %.48s; bring it back, or take an old or empty "
-		"copy: " ACCEPT,
-		tie->nodes[0], tie->count > 1 ? " (and others)" : "", text, hand->name);
+	explain_absence(hand, blx__model_node(plan->model, tie->nodes[0]), tie, text, why);
 }
 
 void blx__data_explain_wait(const struct blx__hand *hand, struct blx__why *why)
