@@ -102,6 +102,23 @@ static bool rules_check(struct drbd *drbd)
 	return true;
 }
 
+/* With a cache that outlasts a power cut these options are right, so they are not refused. */
+static void flushes_warn(struct drbd *drbd)
+{
+	static const char *const options[] = {"disk-flushes", "md-flushes"};
+
+	for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
+		char value[VALUE_SIZE] = "";
+
+		if (option_find(drbd, options[i], value) > 0 && drbd_is(value, "no")) {
+			(void)drbd_log(drbd,
+				"\"%s no\" loses acknowledged writes in a power cut, unless the "
+				"disk's cache has a battery",
+				options[i]);
+		}
+	}
+}
+
 /* A shell runs the handler, and another command in the line would replace its exit code. */
 static bool handler_is_ours(const char *handler)
 {
@@ -132,6 +149,7 @@ bool drbd_check_files(struct drbd *drbd)
 			"the cluster would not learn of a lost peer; set 'handlers { "
 			"fence-peer \"/usr/bin/" HANDLER_WORDS "\"; }' on both hosts");
 	}
+	flushes_warn(drbd);
 	return rules_check(drbd);
 }
 

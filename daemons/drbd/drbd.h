@@ -25,6 +25,8 @@ struct drbd_state {
 	char disk[DRBD_WORD_SIZE];
 	char peer_disk[DRBD_WORD_SIZE];
 	bool is_suspended;
+	bool has_differences; /* a verify has found blocks that differ, and no resync has followed
+			       */
 };
 
 /* How a service is tied to the resource on this node. The service with the greatest is chosen. */
@@ -87,7 +89,7 @@ bool drbd_is_up(const struct drbd_state *state);
 bool drbd_needs_adjust(const struct drbd_state *state);
 bool drbd_is_primary(const struct drbd_state *state);
 bool drbd_is_connected(const struct drbd_state *state);
-/* Connected, and UpToDate/UpToDate. */
+/* Connected, UpToDate/UpToDate, and without differences. */
 bool drbd_is_in_sync(const struct drbd_state *state);
 /* A Primary that has lost its peer, and whose writes wait. */
 bool drbd_awaits_fencing(const struct drbd_state *state);

@@ -177,6 +177,24 @@ static bool state_parse(struct drbd *drbd, const char *line)
 	       drbd_fail(drbd, "%s has an unknown line for minor %s", drbd->proc_file, drbd->minor);
 }
 
+static bool replicates(const struct drbd_state *state)
+{
+	return (drbd_is(state->connection, "Connected") || drbd_is(state->connection, "VerifyS") ||
+		       drbd_is(state->connection, "VerifyT")) &&
+	       drbd_is(state->disk, "UpToDate") && drbd_is(state->peer_disk, "UpToDate");
+}
+
+/* The line after the state ends with "oos:", the KiB that are out of sync. A verify only counts
+ * them there: both disks stay UpToDate. */
+static void counters_read(struct drbd *drbd, FILE *file)
+{
+	char line[256];
+	const char *count = fgets(line, sizeof line, file) != NULL ? strstr(line, " oos:") : NULL;
+
+	drbd->state.has_differences = count != NULL && replicates(&drbd->state) &&
+				      strtoull(count + strlen(" oos:"), NULL, 10) > 0;
+}
+
 /* /proc/drbd has role, connection and both disks of one instant, and a poll costs no process. */
 bool drbd_read_state(struct drbd *drbd)
 {
@@ -198,6 +216,7 @@ bool drbd_read_state(struct drbd *drbd)
 				(int)strcspn(text + 9, " \n"), text + 9);
 		} else if (len > 0 && strncmp(text, drbd->minor, len) == 0 && text[len] == ':') {
 			ok = state_parse(drbd, text);
+			counters_read(drbd, file);
 		}
 	}
 	(void)fclose(file);
@@ -256,9 +275,7 @@ bool drbd_is_connected(const struct drbd_state *state)
 
 bool drbd_is_in_sync(const struct drbd_state *state)
 {
-	return (drbd_is(state->connection, "Connected") || drbd_is(state->connection, "VerifyS") ||
-		       drbd_is(state->connection, "VerifyT")) &&
-	       drbd_is(state->disk, "UpToDate") && drbd_is(state->peer_disk, "UpToDate");
+	return replicates(state) && !state->has_differences;
 }
 
 bool drbd_awaits_fencing(const struct drbd_state *state)

@@ -136,6 +136,9 @@ static bool peer_copy_is_outdated(const struct drbd *drbd)
 {
 	const struct drbd_state *state = &drbd->state;
 
+	if (state->has_differences) { /* the service reads the Primary's blocks */
+		return drbd_is_primary(state);
+	}
 	return is_written(state) && drbd_is(state->disk, "UpToDate") &&
 	       disk_misses_writes(state->peer_disk) &&
 	       (drbd_is_connected(state) || drbd_is_owner(drbd));
@@ -206,6 +209,13 @@ static void state_log(struct drbd *drbd)
 
 	if (!drbd_is_up(state)) {
 		(void)drbd_log(drbd, "down");
+		return;
+	}
+	if (state->has_differences) {
+		(void)drbd_log(drbd,
+			"a verify has found blocks that differ; to resync them, run \"drbdadm "
+			"disconnect %s\" and \"drbdadm connect %s\" on the Secondary",
+			drbd->resource, drbd->resource);
 		return;
 	}
 	(void)drbd_log(drbd, "%s %s/%s %s/%s%s%s", state->connection, state->role, state->peer_role,

@@ -15,7 +15,7 @@ PATH=$dir/bin:$PATH
 state() {
 	printf '%s\n' 'version: 8.4.11 (api:1/proto:86-101)' 'srcversion: 96ED19D4C144624490A9AB1 ' \
 		' 1: cs:StandAlone ro:Primary/Unknown ds:UpToDate/DUnknown   s-----' '' \
-		"10: cs:$2 ro:$3 ds:$4 C ${5:-r}-----" '    ns:0 nr:0 dw:0 dr:0 al:8 bm:0 oos:0' >"$dir/h$1/next"
+		"10: cs:$2 ro:$3 ds:$4 C ${5:-r}-----" "    ns:0 nr:0 dw:0 dr:0 al:8 bm:0 oos:${6:-0}" >"$dir/h$1/next"
 	mv "$dir/h$1/next" "$dir/h$1/proc"
 }
 state_has() { grep -q "^10:.*$2" "$dir/h$1/proc"; }
@@ -147,7 +147,9 @@ echo "== a start brings the resource up, and a stop demotes it"
 state 1 Connected Secondary/Secondary UpToDate/UpToDate
 mv "$dir/h1/proc" "$dir/h1/proc-when-up"
 expect 0 "" drbd 1 demote r0
-expect 0 "promoted for db" drbd 1 promote r0
+configure 1 's/after-sb-1pri.*/disk-flushes no;/'
+expect 0 '"disk-flushes no" loses acknowledged writes' drbd 1 promote r0
+configure 1
 state_has 1 ro:Primary || fail "not promoted"
 assert_listed "n1 n2"
 touch "$dir/h1/open"
@@ -279,6 +281,11 @@ outdated_by 1 StandAlone Primary/Unknown UpToDate/Outdated n1
 outdated_by 1 Connected Primary/Secondary Diskless/UpToDate n2
 outdated_by 2 Connected Secondary/Primary UpToDate/Diskless n2
 outdated_by 2 WFConnection Secondary/Unknown Consistent/DUnknown n1
+state 1 Connected Primary/Secondary UpToDate/UpToDate r 4 # a verify has found 4 KiB that differ
+has_logged monitor1 "drbdadm disconnect r0"
+until_true 30 listed n1
+state 1 Connected Primary/Secondary UpToDate/UpToDate
+until_true 30 listed "n1 n2"
 
 echo "== the monitor stands in for a handler that has died"
 state 1 WFConnection Primary/Unknown UpToDate/DUnknown s
