@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/parts.h"
+#include "systemd/units/parts/volume.h"
 #include "systemd/units/start_permit.h"
 
 #include <stdio.h>
@@ -68,7 +69,9 @@ void blx__parts_watch_note(struct blx__parts_watch *parts)
 
 	parts->up[0] = parts->down[0] = parts->unfenceable[0] = '\0';
 	(void)blx__parts_are_lacking(&parts->scan, parts->lack);
-	(void)blx__parts_lack_order(&parts->scan, parts->unfenceable);
+	if (!blx__parts_lack_order(&parts->scan, parts->unfenceable)) {
+		(void)blx__parts_have_active_volume(&parts->scan, "", parts->unfenceable);
+	}
 	if (up != NULL) {
 		blx__part_explain_up(up, parts->up, sizeof parts->up);
 	}

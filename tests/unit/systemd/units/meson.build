@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name : ['allow_check', 'allow_list', 'allow_rules', 'allow_user', 'list_choice', 'once', 'parts',
-    'presence', 'unit_address', 'unit_allow', 'unit_bus', 'unit_cause', 'unit_dirs', 'unit_gater',
+    'parts_volume', 'presence', 'unit_address', 'unit_allow', 'unit_bus', 'unit_cause', 'unit_dirs', 'unit_gater',
     'unit_ping']
   test('unit-sys-' + name,
     executable('test-sys-' + name, files('test_' + name + '.c'),
