@@ -63,7 +63,9 @@ static const struct chore {
 	const char *advice;
 } chores[] = {
 	{":nodes", is_awaited, "Services wait until these hosts are members again",
-		"For each that is off for good, run \"blixard node confirm-off NAME\"."},
+		"For each that is off for good, run \"blixard node confirm-off NAME\". Before the\n"
+		"last one, switch off or join each host that was added after the backup, and\n"
+		"apply your current site file: it may declare data that the backup does not."},
 	{":services", lacks_current_copy, "These services wait until you say where their data is",
 		"For each, \"blixard svc data NAME\" prints the command. Name the node that ran it "
 		"last."},

@@ -236,6 +236,9 @@ void blx__data_recover(struct blx__service *service)
 	}
 	blx__data_lose_trace(service);
 	forget_nodes(service);
+	if (kind == BLX__DATA_NONE) { /* see blx__data_is_chosen() */
+		memset(service->prefer, 0, sizeof service->prefer);
+	}
 }
 
 bool blx__data_forget_node(struct blx__service *service, const char *node)

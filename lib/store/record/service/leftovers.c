@@ -108,12 +108,19 @@ int blx__leftovers_read(
 	return nomem || rv == BLX_ENOMEM ? BLX_ENOMEM : 0;
 }
 
+/* The declaration "none" alone may be the backup's. A recovery clears prefer and data_accepted. */
+bool blx__data_is_chosen(const struct blx__service *service)
+{
+	return service->data_accepted[0] != '\0' ||
+	       (service->data.none && service->prefer[0] != '\0');
+}
+
 /* Tokens only grow. With the record's own token, the stamp is the last one of that owner. */
 bool blx__kept_stamp_is_newer(
 	const struct blx__kept_stamp *stamp, const struct blx__service *service)
 {
 	return stamp->epoch >= service->epoch && stamp->id != service->data_stamp.id &&
-	       !service->data.none && service->data_accepted[0] == '\0';
+	       !blx__data_is_chosen(service);
 }
 
 /* ---- the file -------------------------------------------------------------------- */

@@ -35,8 +35,12 @@ bool blx__recovery_may_have_host(const struct blx__tree *tree, const char *node)
 int blx__leftovers_read(
 	const struct blx__tree *tree, const char *node, struct blx__leftovers *ret_leftovers);
 
+/* Returns whether an operator has overruled all kept stamps since the recovery: by an acceptance,
+ * or by naming the node of a service that declares "none". */
+bool blx__data_is_chosen(const struct blx__service *service);
+
 /* Returns whether the service has been given other data since its record was saved, by a stamp of
- * another cluster. A declaration of "none" and an acceptance overrule the stamp. */
+ * another cluster that is not overruled. */
 bool blx__kept_stamp_is_newer(
 	const struct blx__kept_stamp *stamp, const struct blx__service *service);
 

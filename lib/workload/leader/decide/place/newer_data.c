@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define WITHOUT_DATA "start it without: blixard svc start %.63s --node NODE"
+
 static bool is_from_source(const struct blx__scene *scene, const char *name)
 {
 	const struct blx__record *of = blx__record_of(BLX_RECORD_SERVICE);
@@ -69,7 +71,11 @@ static void search_node(
 static void explain_proof(
 	const struct blx__hand *hand, const struct finding *finding, struct blx__why *ret_why)
 {
-	if (hand->service->data.path[0] == '\0') {
+	if (hand->service->data.none) {
+		(void)snprintf(ret_why->text, sizeof ret_why->text,
+			"%.32s has run it with data in %.56s; declare that, or " WITHOUT_DATA,
+			finding->node, finding->path, hand->name);
+	} else if (hand->service->data.path[0] == '\0') {
 		(void)snprintf(ret_why->text, sizeof ret_why->text,
 			"since the backup, %.32s has run it with data in %.64s; declare that, or "
 			"none: blixard svc set %.63s --data PATH",
@@ -102,6 +108,11 @@ static void explain_doubt(
 			"unrelated",
 			found->of_source.node, found->of_other.node);
 	}
+	if (hand->service->data.none) {
+		(void)snprintf(ret_why->text, sizeof ret_why->text,
+			"%.104s; declare its data, or " WITHOUT_DATA, facts, hand->name);
+		return;
+	}
 	(void)snprintf(ret_why->text, sizeof ret_why->text, "%s; %s %.63s %s", facts,
 		has_data ? "choose the right data: blixard svc data"
 			 : "declare its data, or none: blixard svc set",
@@ -114,7 +125,7 @@ bool blx__data_is_newer(struct blx__hand *hand, struct blx__why *ret_why)
 	const struct blx__scene_node *unheard = recovery->unheard;
 	struct findings found = {.overflow = NULL};
 
-	if (hand->service->data.none || hand->service->data_accepted[0] != '\0') {
+	if (blx__data_is_chosen(hand->service)) {
 		return false;
 	}
 	if (unheard != NULL) {
