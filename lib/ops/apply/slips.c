@@ -359,6 +359,16 @@ static void search_check(const struct search *search, const struct node *check)
 	}
 }
 
+/* data may be NULL. */
+static void search_data(const struct search *search, const struct node *data)
+{
+	char text[BLX_ERROR_MESSAGE_SIZE];
+
+	if (data != NULL && blx__data_has_slip(data, text)) {
+		blx__slip_warn(search, data, "data: %s", text);
+	}
+}
+
 static bool has_auto_port(const struct node *definition)
 {
 	const struct node *ports = value_of(definition, "ports");
@@ -417,9 +427,7 @@ void blx__slips_warn(struct syntax *syntax, const struct section *section, const
 	if (check != NULL) {
 		search_check(&search, check);
 	}
-	if (value_of(definition, "data") != NULL) {
-		blx__slips_of_data(&search, value_of(definition, "data"));
-	}
+	search_data(&search, value_of(definition, "data"));
 	if (constraints != NULL) {
 		search_constraints(&search, constraints);
 	}

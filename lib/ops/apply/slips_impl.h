@@ -24,6 +24,6 @@ void blx__slips_of_command(
 void blx__slips_of_env(const struct search *search, const struct node *env);
 
 /* slips_data.c. data is a scalar or a mapping. */
-void blx__slips_of_data(const struct search *search, const struct node *data);
+bool blx__data_has_slip(const struct node *data, char ret_text[BLX_ERROR_MESSAGE_SIZE]);
 
 #endif
