@@ -97,6 +97,19 @@ static void see(struct sim_groups *groups, unsigned group, const struct blx__cha
 	}
 }
 
+/* A part that was prepared before a freeze still changes the slot, until it has arrived. */
+static bool has_newest(const struct sim_groups *groups, const struct blx__machine *machine,
+	const struct blx__item *item)
+{
+	const struct blx__slot_move *move = &machine->holdings.move;
+	enum blx__custody custody = blx__holdings_custody(
+		&machine->holdings, machine->group, blx__item_key(item), item->key_len);
+
+	return custody == BLX__CUSTODY_HELD ||
+	       (custody == BLX__CUSTODY_FROZEN && move->from == machine->group &&
+		       groups->moved[move->to] < move->id);
+}
+
 void sim_truth_see(struct sim_groups *groups, struct blx__machine *machine)
 {
 	struct sim_owner *owner;
@@ -121,8 +134,7 @@ void sim_truth_see(struct sim_groups *groups, struct blx__machine *machine)
 		const struct blx__item *item = order < 0 ? old : new;
 
 		if ((order != 0 || old->mod_revision != new->mod_revision) &&
-			blx__holdings_custody(&machine->holdings, machine->group,
-				blx__item_key(item), item->key_len) == BLX__CUSTODY_HELD) {
+			has_newest(groups, machine, item)) {
 			see(groups, machine->group,
 				&(struct blx__change){.old_item = order <= 0 ? old : NULL,
 					.new_item = order >= 0 ? new : NULL});
