@@ -5,6 +5,7 @@
 #include "cluster/group/version.h"
 #include "core/base/format.h"
 #include "core/base/time.h"
+#include "store/machine/access/access_effects.h"
 #include "store/machine/command.h"
 #include "store/machine/region/region.h"
 #include "store/machine/rules.h"
@@ -153,6 +154,18 @@ static int check_services(struct blx__group *group, struct blx__subject *subject
 	return rv == BLX_ENOMEM ? blx__error_set(error, rv, "write: out of memory") : rv;
 }
 
+/* No group has all sharded services, so none can check this when it applies the write. */
+static int check_effects(struct blx__group *group, const struct blx__subject *subject,
+	const struct blx__command *command, const struct blx__tree *tree, blx_error *error)
+{
+	struct blx__effects_view view = {
+		.tree = tree, .may_lack_services = !blx__catalog_is_whole(group->info.catalog)};
+	int rv = blx__access_check_effects(blx__group_system(group)->info.machine, &view, subject,
+		command->body, command->body_len, error);
+
+	return rv == BLX_ENOMEM ? blx__error_set(error, rv, "write: out of memory") : rv;
+}
+
 static int check_records(struct blx__group *group, struct blx__request *request,
 	const struct blx__command_first *first, blx_error *error)
 {
@@ -164,10 +177,13 @@ static int check_records(struct blx__group *group, struct blx__request *request,
 		(blx__catalog_is_sharded(group->info.catalog) || group->info.system != NULL);
 	bool has_services = is_sharded && command->kind == BLX__COMMAND_TXN &&
 			    blx__txn_has_op(command->body, command->body_len, blx__rule_concerns);
+	bool has_effects = is_sharded && command->kind == BLX__COMMAND_TXN &&
+			   blx__subject_is_bound(&request->subject,
+				   blx__machine_has_rules(blx__group_system(group)->info.machine));
 	struct blx__image *image;
 	int rv = 0;
 
-	if (!has_services && first->together == NULL) {
+	if (!has_services && !has_effects && first->together == NULL) {
 		return 0;
 	}
 	image = is_sharded ? blx__catalog_pin(group->info.catalog)
@@ -177,6 +193,10 @@ static int check_records(struct blx__group *group, struct blx__request *request,
 	}
 	if (has_services) {
 		rv = check_services(
+			group, &request->subject, command, blx__image_tree(image), error);
+	}
+	if (rv == 0 && has_effects) {
+		rv = check_effects(
 			group, &request->subject, command, blx__image_tree(image), error);
 	}
 	if (rv == 0 && first->together != NULL) {

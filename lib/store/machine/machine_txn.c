@@ -3,6 +3,7 @@
  */
 #include "core/base/assert.h"
 #include "core/base/format.h"
+#include "store/machine/access/access_effects.h"
 #include "store/machine/machine_impl.h"
 #include "store/machine/rules.h"
 #include "store/record/cluster/settings.h"
@@ -306,6 +307,11 @@ static int admit(struct blx__machine *machine, const struct blx__command *comman
 
 		rv = blx__machine_admit(
 			machine, &pass, subject, command, &bound, &machine->refusal);
+		if (rv == 0 && !is_plain) {
+			rv = blx__access_check_effects(machine,
+				&(struct blx__effects_view){.tree = machine->tree}, subject,
+				command->body, command->body_len, &machine->refusal);
+		}
 	}
 	if (rv == 0) {
 		rv = blx__machine_check_quota(machine, command->body, command->body_len);

@@ -2,6 +2,7 @@
 lib_machine = static_library('blx-machine',
   files(
     'access/access.c', 'access/access_copies.c', 'access/access_sources.c',
+    'access/access_effects.c', 'access/access_inputs.c',
     'access/access_change.c', 'access/machine_rights.c', 'access/rights.c',
     'access/rights_log.c', 'access/subjects.c', 'clock.c', 'command.c', 'image.c',
     'image_piece.c', 'keeps.c', 'keeps_settle.c', 'keeps_v1.c', 'machine.c', 'machine_txn.c',

@@ -229,15 +229,16 @@ static int need_svc(const struct trial *trial, const uint8_t *key, size_t len)
 static int check_fence_agent(const struct trial *trial, const struct blx__item *old_item,
 	const struct blx__item *new_item)
 {
+	const struct blx__item *item = new_item != NULL ? new_item : old_item;
 	struct blx__fence_agent_change change;
 	int rv = blx__fence_agent_check_client(
 		trial->txn->tree, old_item, new_item, &change, trial->error);
 
-	if (rv != 0 || !change.runs_other) {
+	if (rv != 0 || !(change.runs_other || change.drops)) {
 		return rv;
 	}
-	rv = need_svc(trial, blx__item_key(new_item), new_item->key_len);
-	return rv != 0 || !change.has_secret
+	rv = need_svc(trial, blx__item_key(item), item->key_len);
+	return rv != 0 || !change.runs_other || !change.has_secret
 		       ? rv
 		       : need_svc(trial, change.secret.bytes, change.secret.len);
 }

@@ -14,7 +14,7 @@ static const struct {
 } dirs[] = {
 	{":deployments", BLX__RIGHT_SVC},
 	{":elections", BLX__RIGHT_WRITE},
-	{":files", BLX__RIGHT_WRITE},
+	{":files", BLX__RIGHT_WRITE}, /* and svc for those in use: access_effects.h */
 	{":jobs", BLX__RIGHT_SVC},
 	{":leases", BLX__RIGHT_WRITE},
 	{":locks", BLX__RIGHT_WRITE},
@@ -47,6 +47,13 @@ enum blx__right blx__access_to_write(const uint8_t *key, size_t key_len)
 		}
 	}
 	return BLX__RIGHT_ADMIN; /* also at the root, which contains the system directories */
+}
+
+bool blx__access_line_covers(const struct blx__txn_line *line, const struct blx__item *item)
+{
+	return item != NULL &&
+	       (line->kind == BLX__TXN_DELETE_TREE || item->key_len == line->key_len) &&
+	       blx__key_is_within(blx__item_key(item), item->key_len, line->key, line->key_len);
 }
 
 int blx__access_refuse(const struct blx__subject *subject, enum blx__right right,

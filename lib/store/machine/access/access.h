@@ -20,6 +20,9 @@
 /* Returns the right that a put or delete at the key needs. */
 enum blx__right blx__access_to_write(const uint8_t *key, size_t key_len);
 
+/* Returns whether the line names the item, or deletes a tree that has it. item may be NULL. */
+bool blx__access_line_covers(const struct blx__txn_line *line, const struct blx__item *item);
+
 /* Returns 0, or BLX_EPERM with the first line that is not allowed. subject is for the message. */
 int blx__access_check(const struct blx__pass *pass, const struct blx__subject *subject,
 	const void *txn, size_t len, blx_error *error);

@@ -2,6 +2,7 @@
 /* The access rules of a machine. */
 #include "store/machine/access/access.h"
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "store/machine/keeps_impl.h"
 #include "store/record/cluster/lease_record.h"
 #include "store/machine/machine_impl.h"
@@ -125,27 +126,52 @@ struct lease_check {
 /* The end of a lease removes the values bound to it, so the subject needs the right to write them,
  * too. The right to write leases is not enough: anyone can compute the id of a value's own
  * lease. */
-static int on_lease(void *data, const struct blx__txn_line *line)
+static int check_lease(struct lease_check *check, const uint8_t *key, size_t key_len)
 {
-	struct lease_check *check = data;
-	const struct blx__item *item;
-	uint64_t id;
+	const struct blx__item *item =
+		find_denied(check->machine, check->pass, key, key_len, &check->left);
 
-	if ((line->kind != BLX__TXN_PUT && line->kind != BLX__TXN_PUT_WHILE &&
-		    line->kind != BLX__TXN_DELETE) ||
-		!blx__lease_key_is(line->key, line->key_len, &id)) {
-		return 0;
-	}
-	item = find_denied(check->machine, check->pass, line->key, line->key_len, &check->left);
 	if (item != NULL) {
-		return refuse_bound(
-			check->pass, check->subject, line->key, line->key_len, item, check->error);
+		return refuse_bound(check->pass, check->subject, key, key_len, item, check->error);
 	}
 	return check->left > 0
 		       ? 0
 		       : blx__error_set(check->error, BLX_ETOOBIG,
 				 "%d values or more are bound to the leases; let the leases expire",
 				 BLX__MACHINE_BOUND_MAX);
+}
+
+/* Members before cluster version 6 apply the delete of a tree, whatever is bound to its leases. */
+static int check_lease_tree(struct lease_check *check, const struct blx__txn_line *line)
+{
+	struct blx__cursor cursor;
+	const struct blx__item *item;
+	int rv = 0;
+
+	if (check->machine->version < BLX__FORMAT_EFFECT_RIGHTS ||
+		!blx__key_is_within(
+			line->key, line->key_len, BLX__LEASES_DIR, BLX__LEASES_DIR_LEN)) {
+		return 0;
+	}
+	item = blx__cursor_seek(&cursor, check->machine->tree, line->key, line->key_len);
+	for (; rv == 0 && blx__access_line_covers(line, item); item = blx__cursor_next(&cursor)) {
+		rv = check_lease(check, blx__item_key(item), item->key_len);
+	}
+	return rv;
+}
+
+static int on_lease(void *data, const struct blx__txn_line *line)
+{
+	uint64_t id;
+
+	if (line->kind == BLX__TXN_DELETE_TREE) {
+		return check_lease_tree(data, line);
+	}
+	return (line->kind == BLX__TXN_PUT || line->kind == BLX__TXN_PUT_WHILE ||
+		       line->kind == BLX__TXN_DELETE) &&
+			       blx__lease_key_is(line->key, line->key_len, &id)
+		       ? check_lease(data, line->key, line->key_len)
+		       : 0;
 }
 
 int blx__machine_admit(const struct blx__machine *machine, const struct blx__pass *pass,

@@ -69,6 +69,29 @@ static int check_client(const struct change *change, const struct nodes *nodes)
 				 "must do so with each change of the fence agent");
 }
 
+/* Members before cluster version 6 apply these changes with the right "node" alone. */
+static int find_drop(const struct blx__tree *tree, const struct blx__item *old_item,
+	const struct blx__item *new_item, const struct nodes *nodes, bool *ret_drops)
+{
+	struct nodes removed = {.before = NULL};
+	int rv;
+
+	*ret_drops = false;
+	if (blx__setting_of(tree, BLX__SETTING_VERSION) < BLX__FORMAT_EFFECT_RIGHTS) {
+		return 0;
+	}
+	if (new_item != NULL) {
+		*ret_drops = nodes->after != NULL && nodes->before->fence_agent[0] != '\0' &&
+			     (blx__rule_is_kept(new_item) || nodes->after->fence_agent[0] == '\0' ||
+				     !has_same_fencing(nodes->before, nodes->after));
+		return 0;
+	}
+	rv = nodes_init(&removed, tree, NULL, old_item);
+	*ret_drops = removed.after != NULL && removed.after->fence_agent[0] != '\0';
+	nodes_finish(&removed);
+	return rv;
+}
+
 int blx__fence_agent_check_client(const struct blx__tree *tree, const struct blx__item *old_item,
 	const struct blx__item *new_item, struct blx__fence_agent_change *ret_change,
 	blx_error *error)
@@ -85,6 +108,7 @@ int blx__fence_agent_check_client(const struct blx__tree *tree, const struct blx
 		ret_change->has_secret = blx__source_key(
 			BLX__INPUT_SECRET, nodes.after->fence_secret, &ret_change->secret);
 	}
+	rv = rv != 0 ? rv : find_drop(tree, old_item, new_item, &nodes, &ret_change->drops);
 	nodes_finish(&nodes);
 	return rv;
 }

@@ -12,6 +12,8 @@
 struct blx__fence_agent_change {
 	bool runs_other; /* the node has an agent, and had none or another one before */
 	bool has_secret;
+	/* The node had an agent. It loses that, or the agent's results, now or by a condition. */
+	bool drops;
 	struct blx__key secret;
 };
 

@@ -2,7 +2,7 @@
 
 # Each name is a program test_<name>.c; then what else it is made of.
 machine_tests = {
-  'access': ['test_access_change.c'],
+  'access': ['test_access_change.c', 'test_access_effects.c'],
   'callers': ['drive.c'],
   'clock': [],
   'command': [],

@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/machine/access/access_inputs.h"
+
+#include "store/kv/json.h"
+#include "store/kv/json_scan.h"
+#include "store/machine/access/access_sources.h"
+#include "store/record/deployment/deployment.h"
+#include "store/record/input/inputs.h"
+#include "store/record/input/secret.h"
+#include "store/record/rule/rule.h"
+
+#define NODES_DIR ":nodes"
+
+/* The directories of the records that name inputs. A job names them in its service. */
+static const char *const dirs[] = {BLX__DEPLOYMENTS_DIR, NODES_DIR, ":services"};
+
+/* ---- the changed keys -------------------------------------------------------------- */
+
+int blx__changed_inputs_add(
+	struct blx__changed_inputs *changed, const uint8_t *key, size_t key_len, bool is_tree)
+{
+	struct blx__item *item;
+	int rv;
+
+	if (!blx__source_key_is(key, key_len)) {
+		return 0;
+	}
+	rv = changed->keys == NULL ? blx__tree_create(&changed->keys) : 0;
+	if (rv != 0 || (!is_tree && blx__tree_get(changed->keys, key, key_len) != NULL)) {
+		return rv;
+	}
+	item = blx__item_create(key, key_len, "*", is_tree);
+	rv = item != NULL ? blx__tree_put(&changed->keys, item) : BLX_ENOMEM;
+	if (rv != 0 && item != NULL) {
+		blx__item_unref(item);
+	}
+	return rv;
+}
+
+void blx__changed_inputs_finish(struct blx__changed_inputs *changed)
+{
+	blx__tree_unref(changed->keys);
+	changed->keys = NULL;
+}
+
+static bool is_changed(const struct blx__changed_inputs *changed, const struct blx__key *key)
+{
+	for (size_t len = 1; len < key->len; len++) {
+		const struct blx__item *above =
+			key->bytes[len] == BLX__KEY_SEPARATOR
+				? blx__tree_get(changed->keys, key->bytes, len)
+				: NULL;
+
+		if (above != NULL && above->value_len > 0) {
+			return true;
+		}
+	}
+	return blx__tree_get(changed->keys, key->bytes, key->len) != NULL;
+}
+
+/* ---- the records that name them ---------------------------------------------------- */
+
+/* Reads one record. Most name no changed input, so this builds no tree of JSON. */
+struct search {
+	struct blx__json_scan scan;
+	const struct blx__changed_inputs *changed;
+	bool has_found;
+	struct blx__key input; /* if it has found one */
+};
+
+static void search_source(struct search *search, enum blx__input_kind kind)
+{
+	char source[BLX__PATH_TEXT_SIZE];
+	struct blx__json_text text = {.out = source, .room = sizeof source - 1};
+
+	if (blx__json_next(&search->scan) != '"') {
+		(void)blx__json_skip(&search->scan);
+	} else if (blx__json_string(&search->scan, &text)) {
+		search->has_found = blx__source_key(kind, source, &search->input) &&
+				    is_changed(search->changed, &search->input);
+	}
+}
+
+/* Moves to the value of element i of an object or an array. False: there is none, or the search has
+ * ended. */
+static bool search_enter(struct search *search, char close, size_t i, struct blx__json_text *name)
+{
+	bool has_more = false;
+
+	return !search->has_found && blx__json_enter(&search->scan, close, i, &has_more) &&
+	       has_more && (close == ']' || blx__json_any_name(&search->scan, name));
+}
+
+static void search_dict(struct search *search, enum blx__input_kind kind)
+{
+	if (blx__json_next(&search->scan) != '{') {
+		(void)blx__json_skip(&search->scan);
+		return;
+	}
+	for (size_t i = 0; search_enter(search, '}', i, &(struct blx__json_text){0}); i++) {
+		search_source(search, kind);
+	}
+}
+
+/* A deployment has a definition in each of its versions. */
+/* NOLINTNEXTLINE(misc-no-recursion): the scan limits the depth */
+static void search_value(struct search *search)
+{
+	char open = blx__json_next(&search->scan);
+
+	if (open != '{' && open != '[') {
+		(void)blx__json_skip(&search->scan);
+		return;
+	}
+	for (size_t i = 0;; i++) {
+		char field[16] = "";
+		struct blx__json_text name = {.out = field, .room = sizeof field - 1};
+
+		if (!search_enter(search, open == '{' ? '}' : ']', i, &name)) {
+			return;
+		}
+		if (strcmp(field, "files") == 0) {
+			search_dict(search, BLX__INPUT_FILE);
+		} else if (strcmp(field, "secrets") == 0) {
+			search_dict(search, BLX__INPUT_SECRET);
+		} else if (strcmp(field, "fence_secret") == 0) {
+			search_source(search, BLX__INPUT_SECRET);
+		} else if (open == '[' || strcmp(field, "versions") == 0 ||
+			   strcmp(field, "template") == 0) {
+			search_value(search);
+		} else {
+			(void)blx__json_skip(&search->scan);
+		}
+	}
+}
+
+static bool has_text(const struct blx__item *item, const char *text)
+{
+	return memmem(blx__item_value(item), item->value_len, text, strlen(text)) != NULL;
+}
+
+static int stop_at_changed(enum blx__input_kind kind, const struct blx__key *key, void *data)
+{
+	struct search *search = data;
+
+	(void)kind;
+	search->input = *key;
+	search->has_found = is_changed(search->changed, key);
+	return search->has_found;
+}
+
+/* A client with only "write" can add a field to a service or a node that is too deep for the scan.
+ * That must not hide the inputs. */
+static int search_parsed(struct search *search, const struct blx__item *item)
+{
+	bool is_nomem = false;
+	json_t *root = blx__json_parse(blx__item_value(item), item->value_len, 0, &is_nomem);
+	const char *secret = json_string_value(json_object_get(root, "fence_secret"));
+	struct blx__key key;
+
+	if (blx__sources_each(root, stop_at_changed, search) == 0 && secret != NULL &&
+		blx__source_key(BLX__INPUT_SECRET, secret, &key)) {
+		(void)stop_at_changed(BLX__INPUT_SECRET, &key, search);
+	}
+	json_decref(root);
+	return is_nomem ? BLX_ENOMEM : 0;
+}
+
+/* JSON can spell the name of a field differently only with "\u". */
+static int search_record(struct search *search, const struct blx__item *item)
+{
+	search->has_found = false;
+	if (!has_text(item, "\"files\"") && !has_text(item, "secret") && !has_text(item, "\\u")) {
+		return 0;
+	}
+	search->scan = blx__json_scan_of(blx__item_value(item), item->value_len);
+	search_value(search);
+	return search->scan.bad ? search_parsed(search, item) : 0;
+}
+
+/* ---- the rights -------------------------------------------------------------------- */
+
+static bool allows_below(const struct blx__pass *pass, enum blx__right right, const char *dir)
+{
+	return blx__pass_allows_below(pass, right, (const uint8_t *)dir, strlen(dir));
+}
+
+bool blx__pass_allows_all_inputs(const struct blx__pass *pass)
+{
+	for (size_t i = 0; i < sizeof dirs / sizeof dirs[0]; i++) {
+		if (!allows_below(pass, BLX__RIGHT_SVC, dirs[i])) {
+			return false;
+		}
+	}
+	return allows_below(pass, BLX__RIGHT_SVC, BLX__SECRETS_DIR) &&
+	       allows_below(pass, BLX__RIGHT_SVC, BLX__COLOCATIONS_DIR) &&
+	       allows_below(pass, BLX__RIGHT_READ, BLX__FILES_DIR);
+}
+
+/* Sets the key at which the record's definition takes "svc": a copy's is that of its deployment. */
+static int find_definer(const struct blx__item *item, struct blx__key *ret_key)
+{
+	bool is_nomem = false;
+	json_t *root =
+		blx__item_begins(item, ":services", sizeof ":services")
+			? blx__json_parse(blx__item_value(item), item->value_len, 0, &is_nomem)
+			: NULL;
+	const char *deployment = json_string_value(json_object_get(root, "copy_of"));
+
+	if (json_integer_value(json_object_get(root, "copy_digest")) == 0 ||
+		blx__key_child("a deployment", BLX__DEPLOYMENTS_DIR, deployment, ret_key, NULL) !=
+			0) {
+		memcpy(ret_key->bytes, blx__item_key(item), item->key_len);
+		ret_key->len = item->key_len;
+	}
+	json_decref(root);
+	return is_nomem ? BLX_ENOMEM : 0;
+}
+
+static int need_svc(const struct blx__pass *pass, const struct blx__subject *subject,
+	const struct blx__key *key, blx_error *error)
+{
+	return blx__pass_allows(pass, BLX__RIGHT_SVC, key->bytes, key->len)
+		       ? 0
+		       : blx__access_refuse(subject, BLX__RIGHT_SVC, key->bytes, key->len, error);
+}
+
+/* The message names the record only if the subject may list it. */
+static int check_record(const struct blx__pass *pass, const struct blx__subject *subject,
+	const struct blx__item *item, const struct blx__key *input, blx_error *error)
+{
+	char who[BLX__SUBJECT_TEXT_SIZE];
+	char path[BLX__PATH_TEXT_SIZE];
+	char user[BLX__PATH_TEXT_SIZE];
+	blx_error why = BLX_ERROR_INIT;
+	struct blx__key key;
+	int rv = find_definer(item, &key);
+
+	rv = rv != 0 ? rv : need_svc(pass, subject, &key, &why);
+	if (rv == 0) {
+		rv = blx__item_begins(item, NODES_DIR, sizeof NODES_DIR)
+			     ? need_svc(pass, subject, input, &why)
+			     : blx__access_check_sources(
+				       pass, subject, blx__item_value(item), item->value_len, &why);
+	}
+	if (rv != BLX_EPERM) {
+		return rv;
+	}
+	(void)blx__path_format(input->bytes, input->len, path);
+	(void)blx__path_format(key.bytes, key.len, user);
+	return blx__pass_allows(pass, BLX__RIGHT_LIST, key.bytes, key.len)
+		       ? blx__error_set(error, rv,
+				 "%.80s is an input of %.80s, and takes the rights to change that: "
+				 "%s",
+				 path, user, why.message)
+		       : blx__error_set(error, rv,
+				 "%.80s is an input of a service or a fence agent that %s may not "
+				 "change; that takes the right \"svc\"",
+				 path, blx__subject_text(subject, who));
+}
+
+int blx__access_check_inputs(const struct blx__pass *pass, const struct blx__subject *subject,
+	const struct blx__tree *tree, const struct blx__changed_inputs *changed, blx_error *error)
+{
+	struct search search = {.changed = changed};
+	int rv = 0;
+
+	for (size_t i = 0; changed->keys != NULL && i < sizeof dirs / sizeof dirs[0]; i++) {
+		size_t len = strlen(dirs[i]) + 1; /* the NUL separates the components */
+		struct blx__cursor cursor;
+		const struct blx__item *item =
+			blx__cursor_seek(&cursor, tree, (const uint8_t *)dirs[i], len);
+
+		for (; rv == 0 && blx__item_begins(item, dirs[i], len);
+			item = blx__cursor_next(&cursor)) {
+			rv = search_record(&search, item);
+			if (rv == 0 && search.has_found) {
+				rv = check_record(pass, subject, item, &search.input, error);
+			}
+		}
+	}
+	return rv;
+}
