@@ -6,6 +6,7 @@ test('tidy', python,
   suite: 'tidy')
 test('tidy-itself', python, args: [files('test_tidy.py'), files('tidy.py')], suite: ['tidy', 'all'])
 test('tidy-packages', python, args: [files('packages.py'), meson.project_source_root()], suite: 'tidy')
+test('tidy-system-dirs', python, args: [files('system_dirs.py'), meson.project_source_root()], suite: 'tidy')
 test('tidy-links', python,
   args: [files('links.py'), meson.project_source_root(), meson.project_build_root(),
     lib_blixard_client.get_shared_lib()],
