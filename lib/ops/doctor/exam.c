@@ -126,8 +126,9 @@ static const struct {
 	[INSECURE] = {"insecure",
 		"Give all members keys, and restart them without insecure-transport."},
 	[ACCESS_RULE] = {"access-rule",
-		"If that subject may choose what the host runs, grant it the right with \"blixard "
-		"acl set\". Otherwise narrow the rule NAME, or add a rule with --deny."},
+		"If that subject may choose what the host runs, add a rule that grants it that "
+		"right. "
+		"Otherwise narrow the rule NAME, or deny the write. See \"blixard acl ls\"."},
 	[BACKUP] = {"backup", "Its log has the cause. A backup needs a quorum and room in "
 			      "backup-dir, and is shipped when backup-command exits with 0."},
 	[SCHEDULER] = {"scheduler",

@@ -16,6 +16,7 @@
 #include "ops/doctor/findings_modules.h"
 #include "ops/doctor/findings_pending.h"
 #include "ops/doctor/findings_programs.h"
+#include "ops/doctor/findings_rights.h"
 #include "ops/doctor/findings_record.h"
 #include "ops/doctor/findings_serving.h"
 #include "ops/doctor/findings_site.h"
@@ -697,6 +698,7 @@ json_t *blx__findings_of(const json_t *survey)
 		blx__findings_check_hosts(&exam);
 		blx__findings_check_lists(&exam);
 		blx__findings_check_programs(&exam);
+		blx__findings_check_rights(&exam);
 		check_each(&exam, "nodes", check_node);
 		check_services(&exam);
 	}

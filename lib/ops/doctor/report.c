@@ -3,6 +3,7 @@
 #include "core/base/opts.h"
 #include "ops/base/json.h"
 #include "ops/dashboard/panels.h"
+#include "ops/doctor/findings_rights.h"
 #include "ops/doctor/overview.h"
 #include "ops/doctor/survey.h"
 
@@ -75,6 +76,7 @@ int blx_doctor_run(
 	if ((how.flags & BLX_DOCTOR_UNIT_FILES) != 0) {
 		blx__survey_add_units(client, survey);
 	}
+	blx__survey_add_rights(client, survey);
 	*ret_report = create_report(survey);
 	json_decref(survey);
 	return *ret_report != NULL ? 0 : blx__error_set(error, BLX_ENOMEM, "examine the cluster");

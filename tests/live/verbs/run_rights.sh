@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# The command of a check takes the right svc, for services, jobs, deployments and VMs. With sharded
-# services the leader decides that, because their group does not know the rules.
+# The command of a check takes the right svc, for services, jobs, deployments and VMs, and so does a
+# file in use. With sharded services the leader decides that, because their group does not know the rules.
 # shellcheck source=tests/live/lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -39,6 +39,25 @@ check_rights() { # SUFFIX
 	expect 0 "" op svc set "$web" "${probe[@]}"
 	b acl rm secret
 }
+
+txn_with() { printf 'put /app/x 1\nput %s id\n' "$1" | op kv txn; } # PATH
+check_files() { # SUFFIX
+	local file=/:files/init$1
+	op kv put "$file" unused
+	b svc define "sources$1-x" --file "init=$file" -- /opt/serve
+	expect 7 "$file is an input of /:services/sources$1-x" op kv put "$file" id
+	expect 7 "is an input of" txn_with "$file"
+	expect 7 "is an input of" op kv rm -r /:files
+	expect 1 "the access rule files does not let client:op change $file" b doctor
+	b acl set "sources$1" client:op "/:services/sources$1-x" svc
+	op kv put "$file" id
+	! is_diagnosed "the access rule" b || fail "the doctor still names the rule"
+}
+b acl set files client:op '/:files/**' write
+b acl set app client:op '/app/**' write
 check_rights -1
+check_files -1
 b shard add svc /:services --groups 1 --wait
+b shard add app /app --groups 1 --wait
 check_rights -2
+check_files -2
