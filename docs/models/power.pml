@@ -2,7 +2,7 @@
 /*
  * A model of fence agents (store/record/cluster/fence_agent.h). Host A has a service that stays, so
  * no timer helps. Spin checks that A does not run it when another host does, and that two leaders
- * never have each other's hosts powered off. "tests/models/check.sh power 7 4" checks all states,
+ * never have each other's hosts powered off. "tests/models/check.sh power 8 4" checks all states,
  * and that each mutant fails.
  *
  * The record is what the log has committed. Replicas may lag behind it. An
@@ -17,6 +17,7 @@
  *	5  an agent that has failed counts as a power-off
  *	6  a new leader believes an old record
  *	7  a voter that may lose its power counts for the quorum
+ *	8  a saved guest, which the agent finds off, counts as powered off
  * REACH asserts that an event never happens; the check must fail, which shows that it does:
  *	1  a failover                             2  a result after the host has booted again
  *	3  a power-off after the host has got work again    4  an order for host B
@@ -40,6 +41,7 @@ bool b_is_ordered; /* and claimed: the other leader's host, of three voters */
 
 /* Host A. A lease lets it start the service, which then runs until the power fails. */
 bool is_on = true, runs = true, has_lease = true;
+bool is_saved; /* by its hypervisor: it does nothing, and keeps its processes */
 bool asks; /* a renewal is in flight; the leader answers it by a current record */
 
 /* The agent of each order, and what the device has yet to do. */
@@ -54,7 +56,7 @@ bool saw_off; /* a replica that may become the leader's has an Off */
 inline cut()
 {
 	assert(REACH != 3 || !(runs && record == none && id > 0));
-	is_on = false; runs = false; has_lease = false; asks = false
+	is_on = false; is_saved = false; runs = false; has_lease = false; asks = false
 }
 
 inline runner(n)
@@ -63,7 +65,8 @@ inline runner(n)
 	:: is_seen[n] && ((record == ordered && id == n) || MUTANT == 3) ->
 		is_seen[n] = false; agent[n] = running;
 		record = (record == ordered && id == n -> claimed : record)
-	:: agent[n] == running -> cut(); agent[n] = confirmed
+	:: agent[n] == running && !is_saved -> cut(); agent[n] = confirmed
+	:: agent[n] == running && is_saved && MUTANT == 8 -> agent[n] = confirmed
 	:: agent[n] == running -> agent[n] = failed; cut_pending = true
 	:: agent[n] == confirmed || agent[n] == failed ->
 		if
@@ -85,10 +88,11 @@ end:	do
 		/* host A */
 		:: is_on -> cut()
 		:: !is_on -> is_on = true
-		:: is_on && !asks -> asks = true
+		:: is_on -> is_saved = !is_saved
+		:: is_on && !is_saved && !asks -> asks = true
 		:: asks -> asks = false; has_lease = has_lease || !BARS
-		:: has_lease && a_owns && !runs -> runs = true
-		:: is_on && record == off -> record = none
+		:: has_lease && !is_saved && a_owns && !runs -> runs = true
+		:: is_on && !is_saved && record == off -> record = none
 
 		/* the leaders; A has two of three votes only with itself, and so has B */
 		:: record == none && id < ORDERS && (!b_is_ordered || MUTANT == 7) ->

@@ -16,11 +16,13 @@ cat >"$dir/fence_dummy" <<-SCRIPT
 	export PYTHONPATH=$debian/usr/share/fence:$debian/usr/lib/python3/dist-packages
 	exec /usr/bin/python3 -B $debian/usr/sbin/fence_dummy
 SCRIPT
-chmod 755 "$dir/fence_dummy"
+sed s/fence_dummy/fence_ipmilan/ "$dir/fence_dummy" >"$dir/fence_ipmilan"
+chmod 755 "$dir"/fence_{dummy,ipmilan}
 cat >"$dir/units.list" <<-LIST
 	unit db.service
 	command /bin/sleep unit=db.service
 	command $dir/fence_dummy user=nobody unit=blixard-fence.service
+	command $dir/fence_ipmilan user=nobody unit=blixard-fence.service
 	command $dir/pdu/fence_rig user=nobody unit=blixard-fence.service
 LIST
 "$BLIXARD" secret keygen "$dir/key" &>/dev/null
@@ -64,9 +66,13 @@ diagnosed "the fence agent of n$a is not used" blx
 tested "$a" Ready "" fence_options="plug=$a"
 tested "$b" TestFailed "n$a has the same agent and options" \
 	fence_agent="$dir/pdu/fence_rig" fence_options="plug=$a" fence_secret=pdu
+tested "$b" TestFailed "does not cut the power" fence_agent=/usr/sbin/fence_compute
+tested "$b" TestFailed "install the package ipmitool" \
+	fence_agent="$dir/fence_ipmilan" fence_options="ip=127.0.0.1,ipmitool_path=$dir/absent"
 mkdir -m 777 "$dir/dummy"
 install -m 666 <(printf on) "$dir/dummy/power"
 tested "$b" Ready "" fence_agent="$dir/fence_dummy" fence_options="status_file=$dir/dummy/power"
+diagnosed "n$b is fence_dummy, which cuts no power" blx
 has_no_cut "a test"
 
 echo "-- a file has the same fields"
@@ -110,6 +116,16 @@ host_boot "$a"
 host_back "$a"
 until_true 30 fencing_is "$a" Ready
 until_true 20 has_waiver
+
+echo "-- a host that is off already may be a saved guest, so its service waits"
+printf off >"$dir/dummy/power"
+net_cut "$b"
+until_true 30 fencing_is "$b" OffFailed "may resume"
+[ "$(field "$c" db owner)" = "n$b" ] || fail "db has left a host that may resume"
+net_mend "$b"
+host_back "$b"
+printf on >"$dir/dummy/power"
+tested "$b" Ready "" fence_agent="$dir/fence_dummy"
 
 echo "-- fence_dummy confirms a power-off, and the host refutes that"
 net_cut "$b"

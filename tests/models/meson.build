@@ -9,7 +9,7 @@ test('model-drbd', find_program('check.sh'), args: ['drbd', '6', '1'], suite: ['
 test('model-late', find_program('check.sh'), args: ['late', '10', '4'], suite: ['model', 'all'], timeout: 120)
 test('model-handover', find_program('check.sh'), args: ['handover', '4', '2'], suite: ['model', 'all'], timeout: 120)
 test('model-boot', find_program('check.sh'), args: ['boot', '8', '3'], suite: ['model', 'all'], timeout: 300)
-test('model-power', find_program('check.sh'), args: ['power', '7', '4'], suite: ['model', 'all'], timeout: 120)
+test('model-power', find_program('check.sh'), args: ['power', '8', '4'], suite: ['model', 'all'], timeout: 120)
 test('model-leave', find_program('check.sh'), args: ['leave', '9', '3'], suite: ['model', 'all'], timeout: 300)
 test('model-commit', find_program('commit.sh'), suite: ['model', 'all'], timeout: 120)
 test('model-lock-order', find_program('lock_order.sh'), suite: ['model', 'all'], timeout: 300)

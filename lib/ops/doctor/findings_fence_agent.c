@@ -3,17 +3,32 @@
 
 #include "ops/doctor/survey.h"
 
+/* It is made for trials, so the cluster uses it. */
+static bool is_dummy(const char *agent)
+{
+	const char *name = strrchr(agent, '/');
+
+	return name != NULL && strcmp(name, "/fence_dummy") == 0;
+}
+
 void blx__findings_check_fence_agent(struct exam *exam, const char *name, const json_t *node)
 {
 	const json_t *fencing = json_object_get(node, "fencing");
 	const char *detail = blx__field_string(fencing, "detail");
+	const char *agent = blx__field_string(node, "fence_agent");
+	bool is_ready = blx__field_is(fencing, "state", "Ready");
 
-	if (blx__field_string(node, "fence_agent")[0] == '\0' ||
-		blx__field_is(fencing, "state", "Ready")) {
+	if (agent[0] == '\0' || (is_ready && !is_dummy(agent))) {
 		return;
 	}
-	exam->about.path = blx__field_string(node, "fence_agent");
-	if (blx__field_is(fencing, "state", "Off")) {
+	exam->about.path = agent;
+	if (is_ready) {
+		blx__exam_add(exam, WARNING, FENCE_AGENT,
+			"the fence agent of %s is fence_dummy, which cuts no power: services can "
+			"run "
+			"twice",
+			name);
+	} else if (blx__field_is(fencing, "state", "Off")) {
 		blx__exam_add(exam, WARNING, POWERED_OFF,
 			"the node %s was silent, and its fence agent has powered it off at %s",
 			name, blx__field_string(fencing, "at"));

@@ -87,6 +87,7 @@ struct blx__doing {
 	bool is_running;               /* the unit keeps the inputs that it runs with */
 	bool is_delivered;             /* or it has got those of this call */
 	uint32_t inputs_sum;           /* of its drop-in; 0: none */
+	int output_fd;                 /* owned; of a fence agent; 0: none */
 	blx_error error;
 };
 
@@ -226,6 +227,8 @@ void blx__doing_next(struct blx__doing *doing);
 
 /* The job that the operation waits for has ended, with this result of systemd's. */
 void blx__doing_job_ended(struct blx__doing *doing, const char *result);
+/* Closes output_fd, if there is one. */
+void blx__doing_drop_output(struct blx__doing *doing);
 /* The last step: after a start, checks whether the unit runs. */
 void blx__doing_look(struct blx__doing *doing);
 

@@ -32,11 +32,6 @@ int blx__unit_inputs_allowed(struct blx__unit_bus *bus, const char *unit,
 int blx__unit_fence_agent_allowed(struct blx__unit_bus *bus, const struct blx__unit_call *call,
 	char ret_user[BLX__USER_NAME_SIZE], blx_error *error);
 
-/* ---- unit_fence_agent.c ---- */
-
-/* Returns a descriptor with the options and the password of setup. The caller closes it. */
-int blx__unit_fence_agent_stdin(const struct blx__unit_setup *setup, int *ret_fd, blx_error *error);
-
 /* ---- unit_inputs.c: the files with the values ---- */
 
 void blx__unit_inputs_dir(const struct blx__unit_manager *manager, const char *unit,

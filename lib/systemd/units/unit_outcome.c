@@ -10,6 +10,7 @@
 #include "systemd/units/unit_update.h"
 
 #include <string.h>
+#include <unistd.h>
 
 /* Returns whether the gate would let the unit start. */
 static bool is_held(const struct blx__doing *doing)
@@ -56,13 +57,29 @@ static void on_post_mortem(struct blx__unit_read *read, const blx_unit_status *s
 	}
 }
 
+void blx__doing_drop_output(struct blx__doing *doing)
+{
+	if (doing->output_fd != 0) {
+		(void)close(doing->output_fd);
+		doing->output_fd = 0;
+	}
+}
+
 /* Other results, such as "canceled" at a shutdown, say nothing about the program. */
 static void end_check(struct blx__doing *doing, const char *result)
 {
-	if (strcmp(result, "done") == 0) {
+	bool has_failed = strcmp(result, "failed") == 0;
+	bool is_done = strcmp(result, "done") == 0;
+	blx_error error = BLX_ERROR_INIT;
+
+	if (doing->output_fd != 0 && (is_done || has_failed) &&
+		blx__unit_fence_agent_judge(
+			doing->call->setup, doing->output_fd, has_failed, &error) != 0) {
+		blx__doing_fail(doing, error.code, "%s", error.message);
+	} else if (is_done) {
 		blx__doing_finish(doing);
 	} else {
-		blx__doing_fail(doing, strcmp(result, "failed") == 0 ? BLX_EFAILED : BLX_ECANCELED,
+		blx__doing_fail(doing, has_failed ? BLX_EFAILED : BLX_ECANCELED,
 			"its job has ended as \"%.40s\"", result);
 	}
 }

@@ -528,18 +528,28 @@ static int add_draft(sd_bus_message *m, const struct blx__files_dir *dir)
 		dir->path, 0, (uint64_t)0, "Environment", "as", 1, variable);
 }
 
-/* tested may be NULL. */
+/* A fence agent prints an unknown option with its value, also a password. It logs its other errors
+ * to syslog by itself. */
+static int add_streams(sd_bus_message *m, const struct blx__fence_agent_fds *agent)
+{
+	if (agent == NULL) {
+		return sd_bus_message_append(m, "(sv)(sv)", "StandardOutput", "s", "null",
+			"StandardError", "s", "journal");
+	}
+	return sd_bus_message_append(m, "(sv)(sv)(sv)", "StandardInputFileDescriptor", "h",
+		agent->in, "StandardOutputFileDescriptor", "h", agent->out,
+		"StandardErrorFileDescriptor", "h", agent->out);
+}
+
+/* agent and tested may be NULL. */
 static sd_bus_message *check_message(struct blx__unit_manager *manager, sd_bus *bus,
-	const struct blx__unit_setup *setup, const char *user, int stdin_fd,
-	const struct blx__files_dir *tested)
+	const struct blx__unit_setup *setup, const char *user,
+	const struct blx__fence_agent_fds *agent, const struct blx__files_dir *tested)
 {
 	bool is_dynamic = user[0] == '\0' && strcmp(manager_name(manager), "system") == 0;
 	const char *launcher = manager->owner->guard_command;
 	sd_bus_message *m = NULL;
-	/* An agent prints an unknown option with its value, also a password. It logs its other
-	 * errors to syslog by itself. */
-	const char *errors = stdin_fd >= 0 ? "null" : "journal";
-	const char *tag = stdin_fd >= 0 ? "blixard-fence" : BLX__CHECK_TAG;
+	const char *tag = agent != NULL ? "blixard-fence" : BLX__CHECK_TAG;
 	char unit[64];
 	int rv;
 
@@ -553,15 +563,12 @@ static sd_bus_message *check_message(struct blx__unit_manager *manager, sd_bus *
 			      "TimeoutStartUSec", "t", (uint64_t)setup->stop_timeout_ms * 1000,
 			      "KillSignal", "i", SIGKILL, "NoNewPrivileges", "b", 1);
 	rv = rv < 0 ? rv
-		    : sd_bus_message_append(m, "(sv)(sv)(sv)(sv)(sv)", "StandardOutput", "s",
-			      "null", "StandardError", "s", errors, "SyslogIdentifier", "s", tag,
+		    : sd_bus_message_append(m, "(sv)(sv)(sv)", "SyslogIdentifier", "s", tag,
 			      "SyslogLevel", "i", LOG_NOTICE, "LogLevelMax", "i", LOG_NOTICE);
 	if (rv >= 0 && tested != NULL) {
 		rv = add_draft(m, tested);
 	}
-	if (rv >= 0 && stdin_fd >= 0) {
-		rv = sd_bus_message_append(m, "(sv)", "StandardInputFileDescriptor", "h", stdin_fd);
-	}
+	rv = rv < 0 ? rv : add_streams(m, agent);
 	if (rv >= 0 && user[0] != '\0') {
 		rv = sd_bus_message_append(m, "(sv)", "User", "s", user);
 	} else if (rv >= 0 && is_dynamic) {
@@ -595,13 +602,14 @@ sd_bus_message *blx__unit_account_message(
 }
 
 sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bus *bus,
-	const struct blx__unit_setup *setup, const char *user, int stdin_fd)
+	const struct blx__unit_setup *setup, const char *user,
+	const struct blx__fence_agent_fds *agent)
 {
-	return check_message(manager, bus, setup, user, stdin_fd, NULL);
+	return check_message(manager, bus, setup, user, agent, NULL);
 }
 
 sd_bus_message *blx__unit_test_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const struct blx__unit_setup *setup, const char *user, const struct blx__files_dir *dir)
 {
-	return check_message(manager, bus, setup, user, -1, dir);
+	return check_message(manager, bus, setup, user, NULL, dir);
 }

@@ -318,20 +318,24 @@ static void step_ask(struct blx__doing *doing)
 static void step_check(struct blx__doing *doing, sd_bus *bus)
 {
 	const struct blx__unit_setup *setup = doing->call->setup;
+	struct blx__fence_agent_fds fds;
+	const struct blx__fence_agent_fds *agent = setup->inputs != NULL ? &fds : NULL;
 	blx_error error = BLX_ERROR_INIT;
-	int fd = -1;
 
 	if (!blx__doing_check_strings(doing)) {
 		return;
 	}
-	if (setup->inputs != NULL && blx__unit_fence_agent_stdin(setup, &fd, &error) != 0) {
+	if (agent != NULL && blx__unit_fence_agent_open(setup, &fds, &error) != 0) {
 		blx__doing_fail(doing, error.code, "%s", error.message);
 		return;
 	}
-	blx__doing_send(doing, blx__unit_check_message(doing->manager, bus, setup, doing->user, fd),
+	blx__doing_drop_output(doing);
+	doing->output_fd = agent != NULL ? agent->out : 0;
+	blx__doing_send(doing,
+		blx__unit_check_message(doing->manager, bus, setup, doing->user, agent),
 		blx__doing_on_job);
-	if (fd >= 0) {
-		(void)close(fd);
+	if (agent != NULL) {
+		(void)close(agent->in);
 	}
 }
 

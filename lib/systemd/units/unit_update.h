@@ -6,6 +6,7 @@
 #include "core/base/file_form.h"
 #include "systemd/units/files_dir.h"
 #include "systemd/units/unit_doing.h"
+#include "systemd/units/unit_fence_agent.h"
 
 #define BLX__DIR_FILES_MAX (2 * BLX__SOURCES_MAX)
 
@@ -58,9 +59,10 @@ void blx__doing_update_ended(struct blx__doing *doing, const char *result);
 
 /* ---- unit_setup.c ---- */
 
-/* For BLX__UNIT_CHECK. stdin_fd is that of a fence agent, and borrowed; -1: none. */
+/* For BLX__UNIT_CHECK. agent is NULL unless the program is a fence agent. */
 sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bus *bus,
-	const struct blx__unit_setup *setup, const char *user, int stdin_fd);
+	const struct blx__unit_setup *setup, const char *user,
+	const struct blx__fence_agent_fds *agent);
 /* Like blx__unit_check_message(), for a program that finds the draft in place of the directory. */
 sd_bus_message *blx__unit_test_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const struct blx__unit_setup *setup, const char *user, const struct blx__files_dir *dir);

@@ -22,11 +22,13 @@ struct run {
 	int64_t id;
 	int order;
 	bool is_busy; /* a write or the agent is in flight */
+	bool is_off;  /* the agent's action; otherwise it is "status" */
 	uint64_t began_ns;
 	char failure[BLX__DETAIL_MAX]; /* empty: none */
 	char program[BLX__DETAIL_MAX];
 	const char *argv[2];
-	struct blx__buf inputs;
+	struct blx__buf inputs[2]; /* by is_off */
+	uint64_t claimed_ns;
 	struct blx__unit_setup setup;
 	struct blx__unit_call call;
 };
@@ -61,7 +63,8 @@ static bool node_write(
 static void run_destroy(struct run *run)
 {
 	blx__list_remove(&run->link);
-	blx__buf_finish(&run->inputs);
+	blx__buf_finish(&run->inputs[0]);
+	blx__buf_finish(&run->inputs[1]);
 	blx__free(run);
 }
 
@@ -80,13 +83,44 @@ static void on_reported(int code, void *data, uint64_t number)
 	run_rest(data);
 }
 
+/* Both actions of an order together have the time after which the leader may give the order up.
+ * False: none is left, or the member ends. */
+static bool agent_start(struct run *run, bool is_off)
+{
+	struct blx__steward *steward = run->fencer->steward;
+	uint64_t spent_ms = (blx__group_now_ns(steward->group) - run->claimed_ns) / BLX__NS_PER_MS;
+
+	if (spent_ms >= BLX__FENCE_RUN_MS || steward->agent.ending) {
+		return false;
+	}
+	run->is_off = is_off;
+	run->setup.inputs = run->inputs[is_off].data;
+	run->setup.inputs_len = run->inputs[is_off].len;
+	run->setup.stop_timeout_ms = BLX__FENCE_RUN_MS - (uint32_t)spent_ms;
+	run->call.timeout_ms = run->setup.stop_timeout_ms + BLX__FENCE_SLACK_MS;
+	steward->units->ops->call(steward->units, &run->call);
+	return true;
+}
+
 static void on_agent_done(struct blx__unit_call *call, const blx_error *error)
 {
 	struct run *run = call->data;
 	struct blx__fencer *fencer = run->fencer;
 	const char *own = blx__group_own_name(fencer->steward->group);
+	bool is_before_off = run->order == BLX__FENCE_ORDER_OFF && !run->is_off;
 
-	if (error->code == BLX_EFAILED) {
+	if (is_before_off && error->code == 0) {
+		if (agent_start(run, true)) {
+			return;
+		}
+		(void)snprintf(run->failure, sizeof run->failure,
+			"%s could not run the agent in time", own);
+	} else if (is_before_off && error->code == BLX_EFAILED) {
+		(void)snprintf(run->failure, sizeof run->failure,
+			"%.60s has failed on %s, or says that the host is off "
+			"already; " BLX__FENCE_MAY_RESUME,
+			run->program, own);
+	} else if (error->code == BLX_EFAILED) {
 		(void)snprintf(run->failure, sizeof run->failure,
 			"%.80s has failed on %s%s; see there: journalctl -u 'blixard-fence-*'",
 			run->program, own,
@@ -110,11 +144,13 @@ static void on_claimed(int code, void *data, uint64_t number)
 {
 	struct run *run = data;
 	struct blx__steward *steward = run->fencer->steward;
-	uint64_t took_ns = blx__group_now_ns(steward->group) - run->began_ns;
+	bool is_off =
+		run->order == BLX__FENCE_ORDER_OFF && blx__fence_agent_reads_power(run->program);
 
 	(void)number;
-	if (code == 0 && took_ns < BLX__FENCE_CLAIM_MS * BLX__NS_PER_MS && !steward->agent.ending) {
-		steward->units->ops->call(steward->units, &run->call);
+	run->claimed_ns = blx__group_now_ns(steward->group);
+	if (code == 0 && run->claimed_ns - run->began_ns < BLX__FENCE_CLAIM_MS * BLX__NS_PER_MS &&
+		agent_start(run, is_off)) {
 		return;
 	}
 	(void)snprintf(run->failure, sizeof run->failure, "%s could not claim the order in time",
@@ -133,7 +169,7 @@ static void dict_append(char *dict, const char *name, const char *value)
 }
 
 /* The options travel as the variables of a service do, and the password as its secret. */
-static bool run_encode(struct run *run, const struct blx__host *record)
+static bool run_encode(struct run *run, const struct blx__host *record, bool is_off)
 {
 	BLX__CLEANUP_FREE struct blx__service *inputs = blx__calloc(1, sizeof *inputs);
 
@@ -143,13 +179,13 @@ static bool run_encode(struct run *run, const struct blx__host *record)
 	}
 	memcpy(inputs->env, record->fence_options, sizeof record->fence_options);
 	dict_append(inputs->env, "nodename", run->node);
-	dict_append(inputs->env, "action", run->order == BLX__FENCE_ORDER_OFF ? "off" : "status");
+	dict_append(inputs->env, "action", is_off ? "off" : "status");
 	if (record->fence_secret[0] != '\0') {
 		dict_append(inputs->secrets, "password", record->fence_secret);
 	}
 	blx__delivery_encode(
-		&run->inputs, inputs, blx__group_inside(run->fencer->steward->group).tree);
-	return blx__buf_ok(&run->inputs);
+		&run->inputs[is_off], inputs, blx__group_inside(run->fencer->steward->group).tree);
+	return blx__buf_ok(&run->inputs[is_off]);
 }
 
 /* False: out of memory. */
@@ -171,24 +207,21 @@ static bool run_begin(struct blx__fencer *fencer, const struct node *node)
 			.manager = "",
 			.unit = BLX__FENCE_UNIT,
 			.setup = &run->setup,
-			.timeout_ms = BLX__FENCE_RUN_MS + BLX__FENCE_SLACK_MS,
 			.done = on_agent_done,
 			.data = run}};
 	(void)snprintf(run->node, sizeof run->node, "%s", node->name);
 	memcpy(run->program, node->record->fence_agent, sizeof run->program);
-	blx__buf_init(&run->inputs);
+	blx__buf_init(&run->inputs[0]);
+	blx__buf_init(&run->inputs[1]);
 	blx__list_push_back(&fencer->runs, &run->link);
 	node->record->fencing.claimed = 1;
-	if (!run_encode(run, node->record) || !node_write(fencer, node, on_claimed, run)) {
+	if (!run_encode(run, node->record, false) || !run_encode(run, node->record, true) ||
+		!node_write(fencer, node, on_claimed, run)) {
 		run_destroy(run);
 		return false;
 	}
-	run->setup = (struct blx__unit_setup){.service = run->node,
-		.node = blx__group_own_name(group),
-		.argv = run->argv,
-		.inputs = run->inputs.data,
-		.inputs_len = run->inputs.len,
-		.stop_timeout_ms = BLX__FENCE_RUN_MS};
+	run->setup = (struct blx__unit_setup){
+		.service = run->node, .node = blx__group_own_name(group), .argv = run->argv};
 	return true;
 }
 

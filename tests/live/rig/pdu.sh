@@ -8,13 +8,17 @@
 # DIRECTORY/log                 has a line "ACTION PLUG" for each request
 
 pdu_serve() { # DIRECTORY
-	local id action plug answer
+	local id action plug answer is_fed=() # a plug stays on when its host crashes
 	while read -r id action plug; do
 		[[ $id =~ ^[0-9]+$ && $plug =~ ^[0-9]+$ ]] || continue
 		echo "$action $plug" >>"$1/log"
-		[ "$action" != off ] || host_kill "$plug"
-		answer=on
-		[ -e "$dir/h$plug/init" ] || answer=off
+		[ ! -e "$dir/h$plug/init" ] || is_fed[plug]=yes
+		if [ "$action" = off ]; then
+			host_kill "$plug"
+			[ -e "$dir/h$plug/init" ] || is_fed[plug]=''
+		fi
+		answer=off
+		[ -z "${is_fed[plug]:-}" ] || answer=on
 		echo "$answer" >"$1/new"
 		mv "$1/new" "$1/answer.$id"
 	done <>"$1/requests"

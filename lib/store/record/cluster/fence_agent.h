@@ -37,6 +37,19 @@ extern const struct blx__text_rule blx__rule_fence_agent;
 extern const struct blx__text_rule blx__rule_fence_secret;
 extern const struct blx__dict_rule blx__rule_fence_options;
 
+/* Ends the cause of a failure. */
+#define BLX__FENCE_MAY_RESUME "a guest that is saved or suspended looks like that, and may resume"
+
+/* Returns whether the agent is known to report the power of hardware. The agents of hypervisors
+ * also call a saved or suspended guest off, which still has its processes. So the Off of any other
+ * agent counts only if the agent has seen the host on, in the same order. */
+bool blx__fence_agent_reads_power(const char *path);
+
+/* Returns why a success of the node's agent would not mean that the host is off. NULL: nothing is
+ * known. The rules of the fields refuse some such agents; those rules cannot grow, because stored
+ * records must stay valid. */
+const char *blx__fence_agent_flaw(const struct blx__host *node);
+
 bool blx__fencing_bars_lease(const struct blx__fencing *fencing);
 
 /* Returns whether both records have the same agent, options and secret. */

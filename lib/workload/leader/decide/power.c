@@ -182,9 +182,11 @@ static const char *find_twin(const struct target *target)
 }
 
 /* False: no node can run the agent. */
-static bool order_give(const struct target *target, int order, struct blx__fencing *fencing)
+static bool order_give(const struct target *target, int order, struct blx__host *record)
 {
+	struct blx__fencing *fencing = &record->fencing;
 	const char *runner = choose_runner(target, fencing);
+	const char *flaw = blx__fence_agent_flaw(record);
 	const char *twin = find_twin(target);
 	char text[BLX__DETAIL_MAX];
 
@@ -197,7 +199,9 @@ static bool order_give(const struct target *target, int order, struct blx__fenci
 	fencing->term = target->view->term;
 	memset(fencing->by, 0, sizeof fencing->by);
 	(void)snprintf(fencing->by, sizeof fencing->by, "%s", runner);
-	if (twin != NULL) {
+	if (flaw != NULL) {
+		blx__fencing_end(fencing, flaw, target->scene->time_ns);
+	} else if (twin != NULL) {
 		(void)snprintf(text, sizeof text,
 			"%s has the same agent and options, so one of the two plugs is wrong",
 			twin);
@@ -277,7 +281,7 @@ static bool target_decide(const struct target *target, struct blx__moves *moves)
 	if (order == BLX__FENCE_ORDER_NONE) {
 		order_drop(target, is_late, &info->fencing);
 	}
-	has_changed = order == BLX__FENCE_ORDER_NONE || order_give(target, order, &info->fencing);
+	has_changed = order == BLX__FENCE_ORDER_NONE || order_give(target, order, info);
 	if (has_changed) {
 		blx__hand_begin_bare(&hand, target->scene);
 		blx__hand_put(&hand, BLX_RECORD_HOST, target->node->name, info, revision);

@@ -199,6 +199,18 @@ Test(power, no_power_off_by_an_agent_that_another_node_has_too, .init = begin, .
 	cr_assert_eq(fencing->state, BLX__FENCING_OFF_FAILED);
 }
 
+Test(power, no_power_off_by_an_agent_that_only_cuts_the_network, .init = begin, .fini = end)
+{
+	static const char options[] = "network_fencing\0"
+				      "0";
+
+	memcpy(world.nodes[1].fence_options, options, sizeof options);
+	silence(2 * S);
+	cr_assert_eq(decide(), BLX__FENCE_ORDER_NONE);
+	cr_assert_eq(fencing->state, BLX__FENCING_OFF_FAILED);
+	cr_assert_not_null(strstr(fencing->detail, "network_fencing"));
+}
+
 Test(power, only_an_unclaimed_order_is_withdrawn, .init = begin, .fini = end)
 {
 	silence(2 * S);
