@@ -35,6 +35,17 @@ pid_of_unit() { host_in "$1" systemctl show -P MainPID "$2.service"; } # I NAME
 add_program() { host_in "$1" install -D /bin/sleep /var/opt/serve; }
 add_user() { host_in "$1" systemd-sysusers --inline 'u server -' 2>/dev/null; }
 
+bridge_up() { # I: its address moves to a bridge, whose ports are eth1 and one of a guest
+	ip -n "$net$1" -batch - <<-END
+		address del 10.80.0.$1/24 dev eth1
+		link add br0 up type bridge stp_state 0 forward_delay 0
+		link add guest0 up master br0 type veth peer name guest1
+		link set guest1 up
+		link set eth1 master br0
+		address add 10.80.0.$1/24 dev br0
+	END
+}
+
 lacks_for_units() {
 	local name before
 	echo "-- a program and a user, of a command line and of an installed unit"
@@ -84,6 +95,12 @@ lacks_for_units() {
 	ip -n "${net}3" route add 10.80.0.0/24 dev eth1
 	expect_soon 0 yes b svc can-run app4 --node n3
 
+	echo "-- the port of a guest does not give a bridge a carrier"
+	bridge_up 2
+	expect_soon 1 "br0, the link for 10.80.0.50/24, has no carrier on any uplink" b svc can-run app4 --node n2
+	ip -n "${net}2" link set eth1 up
+	expect_soon 0 yes b svc can-run app4 --node n2
+
 	echo "-- a guard that does not start"
 	touch "$dir/no-guard.1"
 	host_in 1 systemctl kill blixard-guard.service || true # it may not run
@@ -101,6 +118,7 @@ app_is_on() { # "NODE...": of the copies that discovery gives out
 is_avoided() { b kv get "/:units/n$1" | grep -q NoCarrier; } # I
 lacks_link() {
 	local i before copy
+	bridge_up 3
 	for i in 1 2 3; do b node label "n$i" "service-address=10.80.0.$i"; done
 	b deploy define app --copies 2 --ports web=8002 --healthy-for 1s --shutdown-delay 0s -- /bin/sleep infinity
 	until_true 30 app_is_on "n1 n2"
@@ -114,7 +132,7 @@ lacks_link() {
 
 	echo "-- nothing moves while no host has a carrier for its published address"
 	for i in 3 2 1; do ip -n "${net}sw" link set "q$i" down; done
-	expect_soon 1 "eth1, the link for 10.80.0.3, has no carrier" b svc can-run app1 --node n3
+	expect_soon 1 "br0, the link for 10.80.0.3, has no carrier" b svc can-run app1 --node n3
 	expect 0 yes b svc can-run app4 --node n3 # it declares no port
 	expect_soon 1 "eth1, the link for 10.80.0.1, has no carrier" b svc status app1
 	expect_soon 1 "Repair that link" b doctor

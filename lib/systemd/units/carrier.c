@@ -2,6 +2,7 @@
 #include "systemd/units/carrier.h"
 
 #include "core/os/fd.h"
+#include "core/os/link.h"
 #include "store/record/table/net.h"
 
 #include <net/if.h>
@@ -174,6 +175,10 @@ static void examine(const char *address, char lack[BLX__UNIT_LACK_TEXT_SIZE])
 			(void)snprintf(lack, BLX__UNIT_LACK_TEXT_SIZE, "%s, the link for %.60s, %s",
 				choice.name, address,
 				(choice.flags & IFF_UP) == 0 ? "is down" : "has no carrier");
+		} else if (blx__link_has_lost_uplinks(choice.name)) {
+			(void)snprintf(lack, BLX__UNIT_LACK_TEXT_SIZE,
+				"%s, the link for %.60s, has no carrier on any uplink", choice.name,
+				address);
 		}
 	}
 	(void)close(choice.fd);

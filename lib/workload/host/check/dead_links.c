@@ -2,6 +2,7 @@
 #include "workload/host/check/dead_links.h"
 
 #include "core/os/fd.h"
+#include "core/os/link.h"
 
 #include <net/if.h>
 #include <string.h>
@@ -33,6 +34,20 @@ static bool interface_has(const struct ifaddrs *interface, const union blx__endp
 	return blx__endpoint_is_same(&own, address);
 }
 
+/* Asks about the uplinks only for an interface that a probe needs, and keeps the result. */
+static bool interface_works(struct blx__dead_links *links, struct ifaddrs *interface)
+{
+	if ((interface->ifa_flags & (IFF_RUNNING | IFF_LOOPBACK)) == IFF_RUNNING &&
+		interface != links->working) {
+		if (blx__link_has_lost_uplinks(interface->ifa_name)) {
+			interface->ifa_flags &= ~(unsigned)IFF_RUNNING;
+		} else {
+			links->working = interface;
+		}
+	}
+	return (interface->ifa_flags & IFF_RUNNING) != 0;
+}
+
 const char *blx__dead_links_find(
 	struct blx__dead_links *links, const union blx__endpoint *address, int64_t now_ms)
 {
@@ -41,11 +56,11 @@ const char *blx__dead_links_find(
 	if (now_ms >= links->due_ms) {
 		dead_links_read(links, now_ms);
 	}
-	for (const struct ifaddrs *at = links->all; at != NULL; at = at->ifa_next) {
+	for (struct ifaddrs *at = links->all; at != NULL; at = at->ifa_next) {
 		if (!interface_has(at, address)) {
 			continue;
 		}
-		if ((at->ifa_flags & IFF_RUNNING) != 0) {
+		if (interface_works(links, at)) {
 			return NULL;
 		}
 		name = at->ifa_name;

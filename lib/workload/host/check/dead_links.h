@@ -12,8 +12,9 @@
 
 /* Zeroed memory has read nothing. */
 struct blx__dead_links {
-	struct ifaddrs *all; /* owned; NULL: unknown, so no link counts as dead */
-	int64_t due_ms;      /* of the next read */
+	struct ifaddrs *all;           /* owned; NULL: unknown, so no link counts as dead */
+	const struct ifaddrs *working; /* the last one of them whose uplinks were found to work */
+	int64_t due_ms;                /* of the next read */
 };
 
 /* Returns the name of the interface that has the address, if no interface with a carrier has it.
