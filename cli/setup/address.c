@@ -8,6 +8,9 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include <linux/if_addr.h>
+#include <linux/in6.h>
+
 #define PORT       "7400"
 #define NAME_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 
@@ -79,22 +82,55 @@ static const char *ip_of(struct setup *setup, const struct sockaddr *address)
 	return ctx_format(setup->ctx, "%s", ip);
 }
 
-/* Returns the address from which this host would reach the other. It sends nothing. */
+/* Returns whether the host has it as a temporary IPv6 address (RFC 8981), which ends within days or
+ * with its link. A line of the file has the address in 32 digits, three numbers, and the flags. */
+static bool is_temporary(const struct sockaddr *address)
+{
+	FILE *file = address->sa_family == AF_INET6 ? fopen("/proc/self/net/if_inet6", "re") : NULL;
+	unsigned long flags = 0;
+	struct sockaddr_in6 own;
+	char digits[33];
+	char line[128];
+
+	if (file == NULL) {
+		return false;
+	}
+	memcpy(&own, address, sizeof own);
+	for (size_t i = 0; i < sizeof own.sin6_addr; i++) {
+		(void)snprintf(digits + 2 * i, 3, "%02x", own.sin6_addr.s6_addr[i]);
+	}
+	while (fgets(line, sizeof line, file) != NULL) {
+		char *rest = line + strlen(digits);
+
+		for (int i = 0; i < 4 && setup_begins(line, digits); i++) {
+			flags = strtoul(rest, &rest, 16);
+		}
+	}
+	(void)fclose(file);
+	return (flags & IFA_F_TEMPORARY) != 0;
+}
+
+/* Returns the lasting address from which this host would reach the other. It sends nothing. */
 static const char *ip_towards(struct setup *setup, const char *other)
 {
 	struct endpoint endpoint = endpoint_of(setup, other);
 	struct sockaddr *address = (struct sockaddr *)&endpoint.address;
 	int fd = endpoint.len > 0 ? socket(address->sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0) : -1;
-	bool is_routed = fd >= 0 && connect(fd, address, endpoint.len) == 0 &&
-			 getsockname(fd, address, &endpoint.len) == 0;
+	int preference = IPV6_PREFER_SRC_PUBLIC;
+	bool is_routed;
 
-	if (fd >= 0) {
-		(void)close(fd);
+	if (fd < 0) {
+		return NULL;
 	}
-	return is_routed ? ip_of(setup, address) : NULL;
+	(void)setsockopt(fd, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &preference, sizeof preference);
+	is_routed = connect(fd, address, endpoint.len) == 0 &&
+		    getsockname(fd, address, &endpoint.len) == 0;
+	(void)close(fd);
+	return is_routed && !is_temporary(address) ? ip_of(setup, address) : NULL;
 }
 
-/* Returns the only address of a link with a carrier. IPv6 counts only on a host without IPv4. */
+/* Returns the only lasting address of a link with a carrier. IPv6 counts only on a host without
+ * IPv4. */
 static const char *ip_of_host(struct setup *setup)
 {
 	static const int families[] = {AF_INET, AF_INET6};
@@ -109,7 +145,8 @@ static const char *ip_of_host(struct setup *setup)
 			bool counts = one->ifa_addr != NULL &&
 				      one->ifa_addr->sa_family == families[i] &&
 				      (one->ifa_flags & IFF_RUNNING) != 0 &&
-				      !setup_is(one->ifa_name, SETUP_LINK);
+				      !setup_is(one->ifa_name, SETUP_LINK) &&
+				      !is_temporary(one->ifa_addr);
 			const char *ip = counts ? ip_of(setup, one->ifa_addr) : NULL;
 
 			if (ip != NULL) {
@@ -160,6 +197,19 @@ static void check_address(struct setup *setup)
 		address, why == EADDRNOTAVAIL ? "this host lacks that address" : strerror(why));
 }
 
+static void warn_if_temporary(struct setup *setup)
+{
+	struct endpoint endpoint = endpoint_of(setup, setup->address);
+
+	if (endpoint.len > 0 && is_temporary((struct sockaddr *)&endpoint.address)) {
+		setup_note(setup,
+			"%s is a TEMPORARY address, which this host loses within days. Give the "
+			"member "
+			"a lasting one with \"blixard node set-address\".",
+			setup->address);
+	}
+}
+
 static const char *name_of_host(struct setup *setup)
 {
 	char name[HOST_NAME_MAX + 1] = "";
@@ -198,6 +248,7 @@ void address_choose(struct setup *setup)
 			"this host is a member at %s already; \"blixard node set-address\" changes "
 			"that",
 			setup->address);
+		warn_if_temporary(setup);
 		return;
 	}
 	setup->name = name != NULL ? name : name_of_host(setup);
@@ -209,4 +260,5 @@ void address_choose(struct setup *setup)
 	}
 	setup->address = with_port(setup, address != NULL ? address : ip_of_host(setup));
 	check_address(setup);
+	warn_if_temporary(setup);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Makes the host's resolver ask the member for the names of services. All other names go to the
+/* Makes the host's resolver ask the member for the names of services. All other names reach the
  * servers that the host had, also while the member is down. */
 #include "setup.h"
 
@@ -38,16 +38,17 @@
 	"[Install]\n"                                                                              \
 	"WantedBy=multi-user.target\n"
 
-/* Clients of DHCP rewrite resolv.conf, so a unit puts the line back. */
+/* Clients of DHCP rewrite resolv.conf, so a unit puts the line back. A path unit cannot watch a
+ * link whose target is missing, as at a boot, so this one waits for the target. */
 #define KEEPER_TEXT                                                                                \
 	"[Unit]\n"                                                                                 \
 	"Description=Keeps the blixard member first in " RESOLV_CONF "\n"                          \
-	"ConditionFileNotEmpty=" RESOLV_CONF "\n"                                                  \
+	"PartOf=" WATCHER_UNIT "\n"                                                                \
 	"StartLimitIntervalSec=0\n\n"                                                              \
 	"[Service]\n"                                                                              \
-	"Type=oneshot\n"                                                                           \
-	"ExecStart=sh -c 'grep -q \"^nameserver $$0 \" " RESOLV_CONF " || sed -i "                 \
-	"--follow-symlinks \"1i nameserver $$0" SETUP_COMMENT "\" " RESOLV_CONF "' %s\n"
+	"ExecStart=sh -c 'while [ -L $$1 ] && [ ! -s $$1 ]; do sleep 1; done; "                    \
+	"[ ! -s $$1 ] || grep -q \"^nameserver $$0 \" $$1 || sed -i --follow-symlinks "            \
+	"\"1i nameserver $$0" SETUP_COMMENT "\" $$1' %s " RESOLV_CONF "\n"
 
 /* It also wants the service, because the file may have changed before the watch began. */
 #define WATCHER_TEXT                                                                               \
@@ -102,7 +103,7 @@ static void ensure_link(struct setup *setup, const char *address)
 	unit_enable(setup, LINK_UNIT);
 }
 
-/* The member refuses other zones, and the resolver then asks its next server. */
+/* The member forwards other zones to the servers that follow it in the file. */
 static void ensure_resolv_conf(struct setup *setup, const char *ip)
 {
 	size_t count = json_array_size(file_words(setup, RESOLV_CONF, "nameserver"));
@@ -118,8 +119,10 @@ static void ensure_resolv_conf(struct setup *setup, const char *ip)
 	}
 	if (count > RESOLV_CONF_MAX) {
 		setup_note(setup,
-			RESOLV_CONF " has %zu servers, and programs ask only the first %d.", count,
-			RESOLV_CONF_MAX);
+			RESOLV_CONF
+			" has %zu servers, and programs ask only the first %d while the "
+			"member is down.",
+			count, RESOLV_CONF_MAX);
 	}
 	if (SETUP_TRY("grep", "-Eq", "^options.*[[:blank:]]rotate", RESOLV_CONF)) {
 		setup_note(setup, "Names of services resolve only SOMETIMES here, until you remove "
