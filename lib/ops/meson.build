@@ -31,7 +31,8 @@ ops_sources += files('doctor/findings_fitness.c')
 ops_sources += files('apply/programs.c', 'apply/run_programs.c', 'doctor/findings_programs.c')
 ops_sources += files('doctor/findings_dns.c', 'doctor/findings_job.c')
 if dep_dns.found()
-  ops_sources += files('discovery/dns.c', 'discovery/dns_answer.c', 'discovery/dns_cache.c')
+  ops_sources += files('discovery/dns.c', 'discovery/dns_answer.c', 'discovery/dns_cache.c',
+    'discovery/dns_datagram.c', 'discovery/dns_forward.c', 'discovery/dns_relay.c', 'discovery/dns_route.c')
 else
   ops_sources += files('discovery/dns_none.c')
 endif

@@ -99,6 +99,13 @@ endif
 test('live-stay', find_program('stay.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
   depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 240)
+if dep_dns.found()
+  test('live-dns_forward', find_program('dns_forward.sh'), env: live_env, depends: blixard_exe,
+    suite: 'live', timeout: 120)
+  test('live-setup_network', find_program('setup_network.sh'),
+    env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
+    depends: [blixard_exe, agentd_exe], suite: ['live', 'all'], timeout: 300)
+endif
 test('live-fence_agents', find_program('fence_agents.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
   depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 300)

@@ -3,6 +3,8 @@
 #include "core/base/opts.h"
 #include "ops/base/timeout.h"
 #include "ops/discovery/dns_cache.h"
+#include "ops/discovery/dns_forward.h"
+#include "ops/discovery/dns_relay.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -13,11 +15,9 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#define QUERY_MAX   1232
 #define STREAMS_MAX 64
 #define STREAM_MS   10000 /* for each query and its answer */
 #define TICK_MS     1000
-#define BURST       32 /* datagrams before the streams have their turn */
 
 enum { STOP, UDP, TCP, SOCKETS };
 
@@ -25,9 +25,10 @@ enum { STOP, UDP, TCP, SOCKETS };
 struct stream {
 	int fd; /* -1: unused */
 	int64_t until_ms;
-	uint8_t in[2 + QUERY_MAX];
+	uint8_t in[2 + DNS_QUERY_MAX];
 	size_t in_len;
-	uint8_t *out; /* owned; NULL: a query is being read */
+	struct dns_forward *forward; /* owned; NULL: no other server has the query */
+	uint8_t *out;                /* owned; NULL: a query is being read */
 	size_t out_len;
 	size_t out_sent;
 };
@@ -35,6 +36,8 @@ struct stream {
 struct blx_dns {
 	struct dns_cache cache;
 	int fds[SOCKETS];
+	struct dns_relay
+		*relay; /* owned; NULL: the port is not DNS_PORT, so nothing is forwarded */
 	struct stream streams[STREAMS_MAX];
 	uint64_t answers;
 	int64_t accept_ms; /* no connection is accepted before this time */
@@ -54,30 +57,22 @@ static uint8_t *answer(blx_dns *dns, const uint8_t *query, size_t len, bool is_t
 
 /* ---- UDP ------------------------------------------------------------------------ */
 
-/* The answer has the control message of the query, so it comes from the address that was asked.
- * Returns false if no query waits. */
+/* Returns false if no query waits. */
 static bool datagram_serve(blx_dns *dns)
 {
-	_Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof(struct in6_pktinfo))] = {0};
-	struct sockaddr_storage peer;
-	uint8_t query[QUERY_MAX];
-	struct iovec bytes = {.iov_base = query, .iov_len = sizeof query};
-	struct msghdr message = {.msg_name = &peer,
-		.msg_namelen = sizeof peer,
-		.msg_iov = &bytes,
-		.msg_iovlen = 1,
-		.msg_control = control,
-		.msg_controllen = sizeof control};
-	ssize_t len = recvmsg(dns->fds[UDP], &message, 0);
+	struct dns_datagram datagram;
+	uint8_t *wire;
+	size_t len;
 
-	if (len < 0) {
+	if (dns->relay != NULL ? !blx__dns_relay_receive(dns->relay, &datagram)
+			       : !blx__dns_datagram_receive(dns->fds[UDP], &datagram)) {
 		return false;
 	}
-	bytes.iov_base = answer(dns, query, (size_t)len, false, &bytes.iov_len);
-	if (bytes.iov_base != NULL) {
-		(void)sendmsg(dns->fds[UDP], &message, 0);
+	wire = answer(dns, datagram.query, datagram.len, false, &len);
+	if (wire != NULL) {
+		blx__dns_datagram_answer(dns->fds[UDP], &datagram.envelope, wire, len);
 	}
-	free(bytes.iov_base);
+	free(wire);
 	return true;
 }
 
@@ -88,6 +83,7 @@ static void stream_close(struct stream *stream)
 	if (stream->fd >= 0) {
 		(void)close(stream->fd);
 	}
+	blx__dns_forward_destroy(stream->forward);
 	free(stream->out);
 	*stream = (struct stream){.fd = -1};
 }
@@ -112,7 +108,7 @@ static void stream_accept(blx_dns *dns)
 	oldest->until_ms = blx__timeout_clock_ms() + STREAM_MS;
 }
 
-/* Both return false if the stream has ended. */
+/* These return false if the stream has ended. */
 static bool stream_write(struct stream *stream)
 {
 	ssize_t len = send(stream->fd, stream->out + stream->out_sent,
@@ -124,8 +120,9 @@ static bool stream_write(struct stream *stream)
 	stream->out_sent += (size_t)len;
 	if (stream->out_sent == stream->out_len) {
 		free(stream->out);
-		*stream = (struct stream){
-			.fd = stream->fd, .until_ms = blx__timeout_clock_ms() + STREAM_MS};
+		stream->out = NULL;
+		stream->in_len = stream->out_sent = 0;
+		stream->until_ms = blx__timeout_clock_ms() + STREAM_MS;
 	}
 	return true;
 }
@@ -135,10 +132,37 @@ static size_t stream_wants(const struct stream *stream)
 	return stream->in_len < 2 ? 2 : 2 + (size_t)(stream->in[0] << 8 | stream->in[1]);
 }
 
+static bool stream_answer(struct stream *stream, const uint8_t *wire, size_t len)
+{
+	stream->out = malloc(2 + len);
+	if (stream->out == NULL) {
+		return false;
+	}
+	stream->out[0] = (uint8_t)(len >> 8);
+	stream->out[1] = (uint8_t)len;
+	memcpy(stream->out + 2, wire, len);
+	stream->out_len = 2 + len;
+	return true;
+}
+
+static bool stream_route(
+	const blx_dns *dns, const struct stream *stream, struct dns_route *ret_route)
+{
+	union dns_address peer = {.any.sa_family = AF_UNSPEC};
+	union dns_address own = peer;
+
+	return dns->relay != NULL && blx__dns_is_foreign(stream->in + 2, stream->in_len - 2) &&
+	       getpeername(stream->fd, &peer.any, &(socklen_t){sizeof peer}) == 0 &&
+	       getsockname(stream->fd, &own.any, &(socklen_t){sizeof own}) == 0 &&
+	       blx__dns_route_find(&peer, &own, ret_route);
+}
+
 static bool stream_read(blx_dns *dns, struct stream *stream)
 {
 	ssize_t got = recv(
 		stream->fd, stream->in + stream->in_len, stream_wants(stream) - stream->in_len, 0);
+	struct dns_route route;
+	bool has_answer;
 	uint8_t *wire;
 	size_t len;
 
@@ -149,23 +173,42 @@ static bool stream_read(blx_dns *dns, struct stream *stream)
 	if (stream->in_len < stream_wants(stream)) {
 		return stream_wants(stream) <= sizeof stream->in;
 	}
-	wire = answer(dns, stream->in + 2, stream->in_len - 2, true, &len);
-	stream->out = wire != NULL ? malloc(2 + len) : NULL;
-	if (stream->out != NULL) {
-		stream->out[0] = (uint8_t)(len >> 8);
-		stream->out[1] = (uint8_t)len;
-		memcpy(stream->out + 2, wire, len);
-		stream->out_len = 2 + len;
+	if (stream_route(dns, stream, &route)) {
+		stream->forward =
+			blx__dns_forward_create(&route, stream->in + 2, stream->in_len - 2, true);
+		stream->until_ms += 2 * (int64_t)route.timeout_ms;
+		return stream->forward != NULL;
 	}
+	wire = answer(dns, stream->in + 2, stream->in_len - 2, true, &len);
+	has_answer = wire != NULL && stream_answer(stream, wire, len);
 	free(wire);
-	return stream->out != NULL && stream_write(stream);
+	return has_answer && stream_write(stream);
+}
+
+static bool stream_forward(struct stream *stream, bool is_ready)
+{
+	size_t len;
+	const uint8_t *wire = blx__dns_forward_step(stream->forward, is_ready, &len);
+	bool has_answer;
+
+	if (wire == NULL) {
+		return true;
+	}
+	has_answer = stream_answer(stream, wire, len);
+	blx__dns_forward_destroy(stream->forward);
+	stream->forward = NULL;
+	return has_answer && stream_write(stream);
 }
 
 static void stream_serve(blx_dns *dns, struct stream *stream, bool is_ready)
 {
-	bool goes_on = !is_ready ||
-		       (stream->out != NULL ? stream_write(stream) : stream_read(dns, stream));
+	bool goes_on = true;
 
+	if (stream->forward != NULL) {
+		goes_on = stream_forward(stream, is_ready);
+	} else if (is_ready) {
+		goes_on = stream->out != NULL ? stream_write(stream) : stream_read(dns, stream);
+	}
 	if (stream->fd >= 0 && (!goes_on || stream->until_ms <= blx__timeout_clock_ms())) {
 		stream_close(stream);
 	}
@@ -182,12 +225,18 @@ static void await(const blx_dns *dns, struct pollfd fds[SOCKETS + STREAMS_MAX])
 		fds[i] = (struct pollfd){
 			.fd = i != TCP || accepts ? dns->fds[i] : -1, .events = POLLIN};
 	}
+	if (dns->relay != NULL) {
+		fds[UDP].fd = blx__dns_relay_fd(dns->relay);
+	}
 	for (size_t i = 0; i < STREAMS_MAX; i++) {
 		const struct stream *stream = &dns->streams[i];
 
 		fds[SOCKETS + i] = (struct pollfd){
 			.fd = stream->fd, .events = stream->out != NULL ? POLLOUT : POLLIN};
-		timeout_ms = stream->fd >= 0 ? TICK_MS : timeout_ms;
+		timeout_ms = stream->fd >= 0 && timeout_ms < 0 ? TICK_MS : timeout_ms;
+		if (stream->forward != NULL) {
+			fds[SOCKETS + i] = blx__dns_forward_poll(stream->forward, &timeout_ms);
+		}
 	}
 	(void)poll(fds, SOCKETS + STREAMS_MAX, timeout_ms);
 }
@@ -198,7 +247,8 @@ static void *serve(void *data)
 	blx_dns *dns = data;
 
 	for (await(dns, fds); fds[STOP].revents == 0; await(dns, fds)) {
-		for (int i = 0; fds[UDP].revents != 0 && i < BURST && datagram_serve(dns); i++) {
+		for (int i = 0; fds[UDP].revents != 0 && i < DNS_BURST && datagram_serve(dns);
+			i++) {
 		}
 		for (size_t i = 0; i < STREAMS_MAX; i++) {
 			stream_serve(dns, &dns->streams[i], fds[SOCKETS + i].revents != 0);
@@ -253,6 +303,9 @@ static int start(blx_dns *dns, const char *address, blx_error *error)
 	}
 	errnum = sockets_open(dns, found);
 	freeaddrinfo(found);
+	if (errnum == 0 && number == DNS_PORT) {
+		errnum = blx__dns_relay_create(dns->fds[UDP], dns->fds[STOP], &dns->relay);
+	}
 	errnum = errnum != 0 ? errnum : pthread_create(&dns->thread, NULL, serve, dns);
 	dns->has_thread = errnum == 0;
 	return errnum == 0 ? 0
@@ -297,10 +350,13 @@ void blx_dns_free(blx_dns *dns)
 	if (dns == NULL) {
 		return;
 	}
-	if (dns->has_thread) {
+	if (dns->fds[STOP] >= 0) {
 		(void)eventfd_write(dns->fds[STOP], 1);
+	}
+	if (dns->has_thread) {
 		(void)pthread_join(dns->thread, NULL);
 	}
+	blx__dns_relay_destroy(dns->relay);
 	for (size_t i = 0; i < STREAMS_MAX; i++) {
 		stream_close(&dns->streams[i]);
 	}

@@ -260,6 +260,14 @@ static ldns_pkt_rcode name_answer(struct reply *reply, char *text)
 	return rv == BLX_ENOENT || rv == BLX_EINVAL ? LDNS_RCODE_NXDOMAIN : LDNS_RCODE_SERVFAIL;
 }
 
+/* name is of name_read(). */
+static bool is_in_zone(const char *name)
+{
+	size_t len = strlen(name) > strlen(ZONE) ? strlen(name) - strlen(ZONE) : 0;
+
+	return strcmp(name + len, ZONE) == 0 && (len == 0 || name[len - 1] == '.');
+}
+
 static ldns_pkt_rcode question_answer(struct reply *reply)
 {
 	ldns_rr_type type = ldns_rr_get_type(reply->question);
@@ -268,12 +276,11 @@ static ldns_pkt_rcode question_answer(struct reply *reply)
 	size_t len;
 
 	name_read(ldns_rr_owner(reply->question), name);
-	len = strlen(name) > strlen(ZONE) ? strlen(name) - strlen(ZONE) : 0;
 	if (ldns_rr_get_class(reply->question) != LDNS_RR_CLASS_IN || type == LDNS_RR_TYPE_AXFR ||
-		type == LDNS_RR_TYPE_IXFR || strcmp(name + len, ZONE) != 0 ||
-		(len > 0 && name[len - 1] != '.')) {
+		type == LDNS_RR_TYPE_IXFR || !is_in_zone(name)) {
 		return LDNS_RCODE_REFUSED;
 	}
+	len = strlen(name) - strlen(ZONE);
 	if (len > 0) {
 		name[len - 1] = '\0';
 		code = name_answer(reply, name);
@@ -357,6 +364,21 @@ static uint8_t *reply_encode(struct reply *reply, bool is_tcp, size_t *ret_len)
 			ldns_pkt_set_tc(reply->packet, !is_tcp);
 		}
 	}
+}
+
+bool blx__dns_is_foreign(const uint8_t *query, size_t len)
+{
+	size_t at = LDNS_HEADER_SIZE;
+	char name[NAME_SIZE];
+	ldns_rdf *owner;
+
+	if (len < LDNS_HEADER_SIZE || LDNS_QR_WIRE(query) || LDNS_QDCOUNT(query) != 1 ||
+		ldns_wire2dname(&owner, query, len, &at) != LDNS_STATUS_OK) {
+		return false;
+	}
+	name_read(owner, name);
+	ldns_rdf_deep_free(owner);
+	return !is_in_zone(name);
 }
 
 uint8_t *blx__dns_answer(const struct dns_source *source, const uint8_t *query, size_t len,

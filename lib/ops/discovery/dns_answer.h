@@ -26,6 +26,9 @@ struct dns_source {
 	void *data;
 };
 
+/* Returns whether the message is a query with one question, whose name is outside of the zone. */
+bool blx__dns_is_foreign(const uint8_t *query, size_t len);
+
 /* Returns the answer, which the caller frees. NULL: none is to be sent. The records begin with the
  * endpoint number turn, so that clients which take the first one spread their requests. */
 uint8_t *blx__dns_answer(const struct dns_source *source, const uint8_t *query, size_t len,
