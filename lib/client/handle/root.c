@@ -24,7 +24,8 @@ int blx__root_parse(const char *path, struct blx__key *ret_root, blx_error *erro
 int blx__root_allows(const blx_client *client, uint8_t op, blx_error *error)
 {
 	static const uint8_t allowed[] = {BLX__OP_WRITE, BLX__OP_GET, BLX__OP_LIST, BLX__OP_BARRIER,
-		BLX__OP_STATUS, BLX__OP_WATCH, BLX__OP_LEASE_KEEP, BLX__OP_HEALTH, BLX__OP_LOCATE};
+		BLX__OP_STATUS, BLX__OP_WATCH, BLX__OP_LEASE_KEEP, BLX__OP_HEALTH, BLX__OP_LOCATE,
+		BLX__REQUEST_PAUSE};
 
 	if (client->root.len == 0 || memchr(allowed, op, sizeof allowed) != NULL) {
 		return 0;

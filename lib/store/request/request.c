@@ -110,10 +110,12 @@ __attribute__((flatten)) void blx__request_finish(
 	}
 	request->state = BLX__REQUEST_DONE;
 	deadline_stop(desk, request);
-	desk->count++;
-	desk->failed += response->code < 0;
-	if (desk->tally != NULL) {
-		blx__tally_add(desk->tally, request, response);
+	if (request->op != BLX__REQUEST_PAUSE) {
+		desk->count++;
+		desk->failed += response->code < 0;
+		if (desk->tally != NULL) {
+			blx__tally_add(desk->tally, request, response);
+		}
 	}
 	request->done(request, response); /* may free the request */
 }
@@ -272,6 +274,10 @@ static void request_begin(struct blx__desk *desk, struct blx__request *request, 
 
 	if (request->after_ms != 0) {
 		request_delay(desk, request);
+		return;
+	}
+	if (request->op == BLX__REQUEST_PAUSE) {
+		blx__request_finish(request, &(struct blx__response){.code = 0});
 		return;
 	}
 	request->since_ns = now_ns;
