@@ -23,7 +23,7 @@ CIRCLES = {
     frozenset("store/kv/effort store/kv/keep store/kv/txn store/kv/txn_guard".split()):
         "a put carries conditions, which are guards, which are lines of a transaction",
     frozenset("client/api/watch client/api/watch_fetch client/api/watch_initial client/api/watch_lanes "
-              "client/api/watch_read client/api/watch_start".split()):
+              "client/api/watch_open client/api/watch_read client/api/watch_start".split()):
         "one watch: its life, its start, its first values, its lanes, fetching its events, and reading them",
     frozenset("store/machine/keeps store/machine/keeps_settle".split()):
         "one state in two files: what follows from a change, and its portions",

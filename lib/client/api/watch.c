@@ -12,12 +12,10 @@
 #include <unistd.h>
 
 #define FLAGS_KNOWN                                                                                \
-	(BLX_WATCH_PREV_VALUE | BLX_WATCH_NO_VALUES | BLX_WATCH_AUDIT | BLX_WATCH_INITIAL)
+	(BLX_WATCH_PREV_VALUE | BLX_WATCH_NO_VALUES | BLX_WATCH_AUDIT | BLX_WATCH_INITIAL |        \
+		BLX_WATCH_NO_WAIT | BLX_WATCH_RESUME)
 
-#define BUFFER_BYTES ((size_t)1024 * 1024)
-
-/* A member that installs a snapshot discards its history, also while a watch loads. */
-#define LOADS_MAX       3
+#define BUFFER_BYTES    ((size_t)1024 * 1024)
 
 #define PROGRESS_MIN_MS 100
 #define PROGRESS_MAX_MS (5 * 60 * 1000)
@@ -82,6 +80,7 @@ static void watch_free(blx_watch *watch)
 	(void)pthread_mutex_destroy(&watch->lock);
 	(void)pthread_cond_destroy(&watch->changed);
 	blx__free((char *)watch->spec.text);
+	blx__free(watch->pattern);
 	blx__free(watch);
 }
 
@@ -116,6 +115,13 @@ static int opts_check(const char *pattern, const blx_watch_opts *opts, blx_error
 			"revision, no position and no audit",
 			pattern);
 	}
+	if ((opts->flags & (BLX_WATCH_RESUME | BLX_WATCH_INITIAL)) == BLX_WATCH_RESUME) {
+		return blx__error_set(error, BLX_EINVAL,
+			"watch %.100s: BLX_WATCH_RESUME needs BLX_WATCH_INITIAL, or the watch "
+			"would "
+			"skip changes",
+			pattern);
+	}
 	if (opts->progress_ms != 0 &&
 		(opts->progress_ms < PROGRESS_MIN_MS || opts->progress_ms > PROGRESS_MAX_MS)) {
 		return blx__error_set(error, BLX_EINVAL,
@@ -131,6 +137,8 @@ static void watch_set(blx_watch *watch, blx_client *client, const blx_watch_opts
 	watch->client = client;
 	watch->root = client->root;
 	watch->forks = blx__forks();
+	watch->timeout_ms = opts->timeout_ms;
+	watch->resumes = (opts->flags & BLX_WATCH_RESUME) != 0;
 	watch->spec.wait_ms = opts->progress_ms; /* 0: blx__watch_ask() decides */
 	watch->want_progress = opts->progress_ms != 0;
 	watch->buffer_bytes = opts->buffer_bytes != 0 ? opts->buffer_bytes : BUFFER_BYTES;
@@ -145,16 +153,17 @@ static void watch_set(blx_watch *watch, blx_client *client, const blx_watch_opts
 	}
 }
 
-/* Sends the first request. Call with the lock held; releases it. The callback of a watch waits for
- * the lock, so it runs after *ret_watch is set. */
+/* Sends the first request, or looks for a position. The callback of a watch waits for the lock, so
+ * it runs after *ret_watch is set. */
 static int begin(
 	blx_watch *watch, const blx_watch_opts *opts, blx_watch **ret_watch, blx_error *error)
 {
 	int rv;
 
+	(void)pthread_mutex_lock(&watch->lock);
 	watch->on_event = opts->on_event;
 	watch->data = opts->data;
-	rv = blx__watch_ask(watch);
+	rv = watch->kind != 0 ? blx__watch_ask(watch) : blx__watch_open_start(watch, 0);
 	if (rv != 0 && watch->on_event != NULL) {
 		/* No answer will come, so report the end here. */
 		blx__error_copy(error, &watch->end);
@@ -167,22 +176,42 @@ static int begin(
 	return 0;
 }
 
+int blx__watch_open_loading(blx_client *client, const char *text, const blx_watch_opts *opts,
+	const struct blx__position *position, blx_watch **ret_watch, blx_error *error)
+{
+	blx_watch *watch = watch_create(text);
+
+	if (watch != NULL) {
+		watch_set(watch, client, opts);
+		watch->is_loading = true;
+	}
+	if (watch == NULL || blx__watch_set_position(watch, position) != 0) {
+		blx_watch_free(watch);
+		return blx__error_set(error, BLX_ENOMEM, "watch %.100s: out of memory", text);
+	}
+	return begin(watch, opts, ret_watch, error);
+}
+
 /* text is the pattern below the root of the client. */
-static int open_once(blx_client *client, const char *pattern, const char *text,
+static int open_checked(blx_client *client, const char *pattern, const char *text,
 	const blx_watch_opts *opts, blx_watch **ret_watch, blx_error *error)
 {
+	bool is_initial = (opts->flags & BLX_WATCH_INITIAL) != 0;
 	blx_watch *watch = watch_create(text);
 	int rv;
 
-	if (watch == NULL) {
+	if (watch != NULL) {
+		watch_set(watch, client, opts);
+		watch->pattern = is_initial ? blx__strdup(pattern) : NULL;
+	}
+	if (watch == NULL || (is_initial && watch->pattern == NULL)) {
+		blx_watch_free(watch);
 		return blx__error_set(error, BLX_ENOMEM, "watch %.100s: out of memory", pattern);
 	}
-	watch_set(watch, client, opts);
-	rv = blx__watch_start(watch, opts, error);
-	if (rv == 0 && (opts->flags & BLX_WATCH_INITIAL) != 0) {
-		rv = blx__watch_load(watch, pattern, opts->timeout_ms, error);
-	} else if (rv == 0) {
-		(void)pthread_mutex_lock(&watch->lock);
+	rv = is_initial ? BLX__EMOVED : blx__watch_start(watch, opts, error);
+	if (rv == BLX__EMOVED) {
+		rv = (opts->flags & BLX_WATCH_NO_WAIT) != 0 ? 0
+							    : blx__watch_open_wait(watch, error);
 	}
 	if (rv != 0) {
 		blx_watch_free(watch);
@@ -198,7 +227,6 @@ int blx_watch_open(blx_client *client, const char *pattern, const blx_watch_opts
 
 	char text[BLX__PATTERN_LEN_MAX + 1];
 	blx_watch_opts opts;
-	unsigned loads = 0;
 	int rv;
 
 	if (client == NULL || pattern == NULL || ret_watch == NULL) {
@@ -221,12 +249,7 @@ int blx_watch_open(blx_client *client, const char *pattern, const blx_watch_opts
 			"limited to its root",
 			pattern);
 	}
-	if (rv != 0) {
-		return rv;
-	}
-	do {
-		rv = open_once(client, pattern, text, &opts, ret_watch, error);
-	} while (rv == BLX_ECOMPACTED && ++loads < LOADS_MAX);
+	rv = rv != 0 ? rv : open_checked(client, pattern, text, &opts, ret_watch, error);
 	return blx__error_leave(rv, error);
 }
 
@@ -253,6 +276,7 @@ void blx_watch_free(blx_watch *watch)
 	}
 	watch->closed = true;
 	watch->client = NULL; /* the answer under way is ignored */
+	blx_op_cancel(watch->opening);
 	while (watch->calling && pthread_equal(watch->caller, pthread_self()) == 0) {
 		(void)pthread_cond_wait(&watch->changed, &watch->lock);
 	}

@@ -27,6 +27,18 @@
 
 /* ---- requests -------------------------------------------------------------------- */
 
+/* The lane that a request is for. It is freed if the watch has another generation by then. */
+struct asker {
+	blx_watch *watch;
+	struct blx__lane *lane;
+	unsigned generation;
+};
+
+static void asker_fill(void *state, const void *data)
+{
+	memcpy(state, data, sizeof(struct asker));
+}
+
 static void on_answer(const struct blx__response *response, void *data);
 static bool on_part(const struct blx__response *response, void *data);
 
@@ -39,7 +51,8 @@ void blx__watch_end(blx_watch *watch, int code, const char *why)
 /* Returns whether the watch still takes answers. */
 static bool is_open(const blx_watch *watch)
 {
-	return watch->client != NULL && watch->end.code == 0 && watch->compacted == 0;
+	return watch->client != NULL && watch->end.code == 0 && watch->compacted == 0 &&
+	       watch->opening == NULL;
 }
 
 static bool knows_groups(const blx_watch *watch)
@@ -106,7 +119,10 @@ static int lane_ask(struct blx__lane *lane)
 	struct blx__ask ask = {.op = BLX__OP_WATCH,
 		.group = lane->group,
 		.after_ms = lane->must_pause ? RETRY_MS : 0,
-		.encoded = &body};
+		.encoded = &body,
+		.state_size = sizeof(struct asker),
+		.fill = asker_fill};
+	struct asker asker = {watch, lane, watch->generation};
 	blx_error why = BLX_ERROR_INIT;
 	int rv;
 
@@ -120,7 +136,7 @@ static int lane_ask(struct blx__lane *lane)
 	}
 	blx__buf_init(&body);
 	blx__watch_spec_put(&body, &spec);
-	rv = blx__client_start(watch->client, &ask, on_answer, lane, &why);
+	rv = blx__client_start(watch->client, &ask, on_answer, &asker, &why);
 	if (rv == 0) {
 		lane->asking = true; /* on_answer() waits for the lock */
 		watch->refs++;
@@ -320,7 +336,7 @@ static void take_failure(struct blx__lane *lane, const struct blx__response *res
 	(void)blx__response_error(response, &error);
 	if (error.code == BLX_EVERSION && !knows_groups(watch)) {
 		blx__watch_learn_groups(watch);
-	} else if (error.code == BLX_ECOMPACTED) {
+	} else if (error.code == BLX_ECOMPACTED || (error.code == BLX_EPERM && watch->resumes)) {
 		watch->compacted = error.revision != 0 ? error.revision : 1;
 		watch->progress = watch->group == lane->group ? watch->progress : 0;
 		watch->group = lane->group;
@@ -336,18 +352,8 @@ static void take_failure(struct blx__lane *lane, const struct blx__response *res
 	}
 }
 
-static void on_answer(const struct blx__response *response, void *data)
+void blx__watch_proceed(blx_watch *watch)
 {
-	struct blx__lane *lane = data;
-	blx_watch *watch = lane->watch;
-
-	(void)pthread_mutex_lock(&watch->lock);
-	lane->asking = false;
-	if (is_open(watch) && response->code == 0) {
-		take_events(lane, response);
-	} else if (is_open(watch)) {
-		take_failure(lane, response);
-	}
 	(void)blx__watch_ask(watch);
 	if (watch->on_event != NULL) {
 		blx__watch_deliver(watch);
@@ -357,14 +363,35 @@ static void on_answer(const struct blx__response *response, void *data)
 	blx__watch_unref_unlock(watch);
 }
 
+static void on_answer(const struct blx__response *response, void *data)
+{
+	const struct asker *asker = data;
+	struct blx__lane *lane = asker->lane;
+	blx_watch *watch = asker->watch;
+
+	(void)pthread_mutex_lock(&watch->lock);
+	if (asker->generation == watch->generation) {
+		lane->asking = false;
+		if (is_open(watch) && response->code == 0) {
+			take_events(lane, response);
+		} else if (is_open(watch)) {
+			take_failure(lane, response);
+		}
+	}
+	blx__watch_proceed(watch);
+}
+
 /* The watch goes on: there will be another answer. Returns false if it was freed, or has ended. */
 static bool on_part(const struct blx__response *response, void *data)
 {
-	struct blx__lane *lane = data;
-	blx_watch *watch = lane->watch;
+	const struct asker *asker = data;
+	struct blx__lane *lane = asker->lane;
+	blx_watch *watch = asker->watch;
 	bool is_wanted;
 
 	(void)pthread_mutex_lock(&watch->lock);
+	/* Such a request is the only one, so the watch cannot resume before it has ended. */
+	INVARIANT(asker->generation == watch->generation);
 	INVARIANT(lane->asking);
 	if (watch->client != NULL) {
 		take_events(lane, response);

@@ -2,9 +2,9 @@
 /*
  * The reader's side of a watch: a lane for each group that it reads, and the events fetched ahead
  * of the reader. A lane has a position, and at most one request for more. watch.c opens and closes
- * the watch, watch_start.c finds its position, watch_fetch.c requests the events, watch_lanes.c
- * follows moves of slots, watch_initial.c reads the state that it may begin with, watch_read.c
- * hands the events out. While the buffer is full no request is sent, and the member keeps no state
+ * the watch, watch_open.c gets its position and the state that it may begin with, watch_fetch.c
+ * requests the events, watch_lanes.c follows moves of slots, watch_read.c hands the events out.
+ * While the buffer is full no request is sent, and the member keeps no state
  * of the watch.
  *
  * The library's loop thread handles the answers. The events are read by the reader's thread,
@@ -82,13 +82,21 @@ struct blx_watch {
 	bool want_progress;
 	size_t buffer_bytes;
 
-	uint8_t kind; /* enum blx__position_kind */
+	char *pattern; /* owned; as the program wrote it. NULL without BLX_WATCH_INITIAL */
+	uint32_t timeout_ms;
+	bool resumes;    /* BLX_WATCH_RESUME */
+	bool is_sharded; /* the replica in this process has said so at the open */
+	blx_op *opening; /* owned; not NULL: the lanes wait for its position */
+	unsigned failed_loads;
+	unsigned generation; /* of the lanes; answers for earlier ones are ignored */
+
+	uint8_t kind; /* enum blx__position_kind; 0: it has no position */
 	struct blx__lane only;
 	struct blx__lane *lanes; /* only, or for a wide watch one for each group, owned */
 	unsigned lanes_count;
 	bool has_groups; /* an answer has said which groups exist */
 
-	bool is_loading; /* the lanes must get as far as the reads of the present values */
+	bool is_loading;              /* it serves the load of another watch */
 	struct blx__initial *initial; /* owned; reported before all else. NULL: nothing is left */
 
 	struct blx__list batches; /* each has at least one event */
@@ -122,13 +130,16 @@ struct blx_watch {
 	char refusal[BLX_ERROR_MESSAGE_SIZE];
 };
 
-/* Sets the start position by the options. Without one there, it may block to ask the member. */
+/* Sets the position of a new watch, if the options or the replica in this process tell it.
+ * BLX__EMOVED, without a message: that needs requests. */
 int blx__watch_start(blx_watch *watch, const blx_watch_opts *opts, blx_error *error);
 
-/* Reads the present values for a new watch that has a position and no on_event yet. Blocks. After
- * success, the lock is held, and the watch has nothing else to report. After a failure, requests
- * may be in flight. */
-int blx__watch_load(blx_watch *watch, const char *pattern, uint32_t timeout_ms, blx_error *error);
+/* Waits for the position of a new watch, and for its present values. */
+int blx__watch_open_wait(blx_watch *watch, blx_error *error);
+
+/* Opens the watch that reports the changes during a load. Its on_event is in opts. */
+int blx__watch_open_loading(blx_client *client, const char *text, const blx_watch_opts *opts,
+	const struct blx__position *position, blx_watch **ret_watch, blx_error *error);
 
 void blx__initial_destroy(struct blx__initial *initial);
 
@@ -142,6 +153,18 @@ static inline bool blx__watch_has_lost_replica(int code)
 }
 
 /* The functions below are called with the lock held. */
+
+/* Like blx__watch_open_wait(), but returns at once. An error, now or later, ends the watch. */
+int blx__watch_open_start(blx_watch *watch, uint32_t after_ms);
+
+/* Forgets the position, for a watch that resumes. */
+void blx__watch_drop_lanes(blx_watch *watch);
+
+/* Returns the position after the events that the reader has taken. */
+void blx__watch_get_position(const blx_watch *watch, struct blx__position *position);
+
+/* After an answer: asks for more, wakes the reader, and then releases a reference and the lock. */
+void blx__watch_proceed(blx_watch *watch);
 
 /* Requests more events if there is space for them and no request is under way. If the request
  * cannot be sent, the watch ends, and the function returns the reason. */

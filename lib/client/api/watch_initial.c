@@ -3,12 +3,12 @@
  * The present values with which a watch may begin.
  *
  * The watch gets its position first. Linearizable reads then fetch the values, page by page, so
- * each key is read at some time after that position. Meanwhile the watch runs, until it is past all
- * revisions that the pages have shown. Its events are applied to the values, and not reported. Each
- * key then has the value of its last event, or had no change since before it was read. So the
- * values are the state at the watch's new position, whatever slots have moved between groups.
+ * each key is read at some time after that position. Meanwhile a private watch runs from there,
+ * until it is past all revisions that the pages have shown. Its events are applied to the values.
+ * Each key then has the value of its last event, or had no change since before it was read. So the
+ * values are the state at the position of that watch, whatever slots have moved between groups.
  */
-#include "client/api/watch_impl.h"
+#include "client/api/watch_opening.h"
 
 #include "core/base/array.h"
 #include "core/base/error.h"
@@ -22,7 +22,7 @@
 
 #define PAGE 4096
 
-/* How often the load checks the lanes while there is no event. */
+/* How often the load checks whether the lanes are past the reads. */
 #define CHECK_MS 2
 
 struct value {
@@ -52,18 +52,22 @@ struct blx__initial {
 	uint8_t group;
 };
 
-struct load {
-	blx_watch *watch;
-	blx_client *client;
+struct blx__watch_load {
+	struct blx__watch_opening *opening;
+	blx_watch *watch; /* owned; reports the changes */
 	struct blx__pattern pattern;
-	uint32_t timeout_ms;
+	char dir[BLX__PATH_TEXT_SIZE + 1]; /* of the pattern; ends in "/" while it is listed */
+	char after[BLX__PATH_TEXT_SIZE];   /* the last name of the page before */
+	size_t dir_key_len;
+	bool has_star;
 	bool has_values;
+	uint64_t until_ns;            /* for catching up with the reads */
 	struct blx__initial *initial; /* owned */
 	/* The latest revisions that the reads have shown: of each group of a merged list, and of
 	 * the lists that one group has answered, which do not name it. */
 	uint64_t merged[BLX__GROUPS_MAX];
 	uint64_t single;
-	blx_error error;
+	blx_error error; /* the first failure; the next step ends the load with it */
 };
 
 /* ---- values -------------------------------------------------------------------------- */
@@ -190,14 +194,14 @@ void blx__initial_take(blx_watch *watch, blx_event *event)
 
 /* ---- the changes during the load ----------------------------------------------------- */
 
-static int load_fail(struct load *load, int code)
+static int load_fail(struct blx__watch_load *load, int code)
 {
 	return blx__error_set(&load->error, code, "watch %.100s: read the present values: %s",
-		load->watch->spec.text, blx_strerror(code));
+		load->opening->spec.text, blx_strerror(code));
 }
 
 /* Keeps the value of an event if its path matches. */
-static int load_keep(struct load *load, struct values *values, const blx_event *event)
+static int load_keep(struct blx__watch_load *load, struct values *values, const blx_event *event)
 {
 	struct blx__key key;
 
@@ -212,27 +216,30 @@ static int load_keep(struct load *load, struct values *values, const blx_event *
 	return 0;
 }
 
-/* Takes the events that are there, after waiting that long for the first one. */
-static int load_changes(struct load *load, uint32_t wait_ms)
+static void load_on_event(int code, const blx_error *error, const blx_event *event, void *data)
 {
-	blx_event event = BLX_EVENT_INIT;
-	int rv;
+	struct blx__watch_load *load = data;
 
-	while ((rv = blx_watch_next(load->watch, wait_ms, &event, &load->error)) == 0) {
-		bool is_change = event.kind == BLX_EVENT_PUT || event.kind == BLX_EVENT_DELETE;
-
-		rv = is_change ? load_keep(load, &load->initial->changed, &event) : 0;
-		if (rv != 0) {
-			return rv;
-		}
-		wait_ms = 0;
+	if (load->error.code != 0) {
+		return;
 	}
-	return rv == BLX_ETIMEOUT ? 0 : rv;
+	if (code != 0) {
+		blx__error_copy(&load->error, error);
+	} else if (event->kind == BLX_EVENT_PUT || event->kind == BLX_EVENT_DELETE) {
+		(void)load_keep(load, &load->initial->changed, event);
+	}
+}
+
+/* Ends the sequence and returns true if the load has failed, before or with this error. */
+static bool load_stops(struct blx__watch_load *load, const blx_error *error)
+{
+	return blx__sequence_stops(
+		&load->opening->sequence, load->error.code != 0 ? &load->error : error);
 }
 
 /* The revisions of a key grow across moves, so the one lane of a narrow watch can be compared with
  * a list of any group that has had its keys. Other lists of one group are of group 0. */
-static bool is_past_reads(const struct load *load)
+static bool is_past_reads(const struct blx__watch_load *load)
 {
 	const blx_watch *watch = load->watch;
 
@@ -262,28 +269,56 @@ static bool is_drained(const blx_watch *watch)
 	       watch->compacted == 0 && watch->end.code == 0;
 }
 
-/* After success the lock is held. */
-static int load_catch_up(struct load *load)
+/* Call with the lock of the watch held. */
+static void load_hand_over(struct blx__watch_load *load)
 {
-	uint64_t until_ns = blx__client_now_ns() + load->timeout_ms * BLX__NS_PER_MS;
-	blx_watch *watch = load->watch;
-	int rv = 0;
+	struct blx__initial *initial = load->initial;
+	const blx_watch *watch = load->watch;
 
-	while (rv == 0) {
-		(void)pthread_mutex_lock(&watch->lock);
-		if (is_past_reads(load) && is_drained(watch)) {
-			return 0;
-		}
-		(void)pthread_mutex_unlock(&watch->lock);
-		rv = blx__client_now_ns() < until_ns ? load_changes(load, CHECK_MS)
-						     : load_fail(load, BLX_ETIMEOUT);
+	if (initial->changed.count > 1) {
+		qsort((void *)initial->changed.at, initial->changed.count, sizeof(struct value *),
+			compare_changes);
 	}
-	return rv;
+	initial->revision = watch->lanes[0].at.revision - 1;
+	initial->group = watch->lanes[0].group;
+	blx__watch_get_position(watch, &load->opening->position);
+	load->opening->initial = initial;
+	load->initial = NULL;
+}
+
+static void load_catch_up(struct blx__sequence *sequence)
+{
+	struct blx__watch_load *load = blx__watch_opening_of(sequence)->load;
+	bool is_done;
+
+	if (load_stops(load, NULL)) {
+		return;
+	}
+	(void)pthread_mutex_lock(&load->watch->lock);
+	is_done = is_past_reads(load) && is_drained(load->watch);
+	if (is_done) {
+		load_hand_over(load);
+	}
+	(void)pthread_mutex_unlock(&load->watch->lock);
+	if (is_done) {
+		blx__sequence_end(sequence, NULL);
+	} else if (blx__client_now_ns() < load->until_ns) {
+		blx__sequence_pause(sequence, CHECK_MS, load_catch_up);
+	} else {
+		(void)load_fail(load, BLX_ETIMEOUT);
+		blx__sequence_end(sequence, &load->error);
+	}
+}
+
+static void load_end_reads(struct blx__watch_load *load)
+{
+	load->until_ns = blx__client_now_ns() + load->opening->timeout_ms * BLX__NS_PER_MS;
+	load_catch_up(&load->opening->sequence);
 }
 
 /* ---- the reads ----------------------------------------------------------------------- */
 
-static void note_revisions(struct load *load, const blx_list *list)
+static void note_revisions(struct blx__watch_load *load, const blx_list *list)
 {
 	uint64_t revision = blx_list_revision(list);
 	size_t group;
@@ -299,7 +334,7 @@ static void note_revisions(struct load *load, const blx_list *list)
 }
 
 /* The paths of the entries are the prefix and their names. */
-static int load_list(struct load *load, const blx_list *list, const char *prefix)
+static void load_list(struct blx__watch_load *load, const blx_list *list, const char *prefix)
 {
 	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
 	char path[2 * BLX__PATH_TEXT_SIZE];
@@ -318,50 +353,6 @@ static int load_list(struct load *load, const blx_list *list, const char *prefix
 		(void)snprintf(path, sizeof path, "%s%s", prefix, entry.name);
 		rv = entry.has_value ? load_keep(load, &load->initial->listed, &event) : 0;
 	}
-	return rv;
-}
-
-static int load_value(struct load *load, const char *path)
-{
-	blx_read_opts opts = {.size = sizeof opts,
-		.timeout_ms = load->timeout_ms,
-		.consistency = BLX_READ_LINEARIZABLE};
-	blx_list *list = NULL;
-	int rv = blx_get_many(load->client, &path, 1, &opts, &list, &load->error);
-
-	rv = rv != 0 ? rv : load_list(load, list, "");
-	blx_list_free(list);
-	return rv;
-}
-
-/* dir ends in "/". The changes are taken between the pages, before the member discards them. */
-static int load_pages(struct load *load, const char *dir, uint32_t flags)
-{
-	char after[BLX__PATH_TEXT_SIZE] = "";
-	blx_list_opts opts = {.size = sizeof opts,
-		.timeout_ms = load->timeout_ms,
-		.consistency = BLX_READ_LINEARIZABLE,
-		.flags = flags | (load->has_values ? 0 : BLX_LIST_NO_VALUES),
-		.limit = PAGE,
-		.after = after};
-	blx_list_entry last = BLX_LIST_ENTRY_INIT;
-	bool has_more;
-	int rv;
-
-	do {
-		blx_list *list = NULL;
-
-		rv = blx_list_children(load->client, dir, &opts, &list, &load->error);
-		rv = rv != 0 ? rv : load_list(load, list, dir);
-		has_more = rv == 0 && blx_list_more(list) &&
-			   blx_list_at(list, blx_list_count(list) - 1, &last) == 0;
-		if (has_more) {
-			(void)snprintf(after, sizeof after, "%s", last.name);
-			rv = load_changes(load, 0);
-		}
-		blx_list_free(list);
-	} while (rv == 0 && has_more);
-	return rv;
 }
 
 /* Returns whether the pattern matches only children of the directory with that length of key. */
@@ -374,63 +365,143 @@ static bool is_flat(const struct blx__pattern *pattern, size_t dir_len)
 	       blx__pattern_part_of(rest, len).kind != BLX__PART_ANY_DEPTH;
 }
 
-static int load_state(struct load *load)
-{
-	const struct blx__pattern *pattern = &load->pattern;
-	char dir[BLX__PATH_TEXT_SIZE + 1];
-	size_t key_len;
-	bool has_star = blx__pattern_dir(pattern, &key_len);
-	size_t len = blx__path_format(pattern->key, key_len, dir);
-	int rv = blx__pattern_matches(pattern, pattern->key, key_len) ? load_value(load, dir) : 0;
+static void load_ask_page(struct blx__watch_load *load);
 
-	/* Like the watch, the list leaves out what access rules hide. */
-	if (!has_star || (rv != 0 && rv != BLX_EPERM)) {
-		return rv;
+static void load_on_page(int code, const blx_error *error, blx_list *list, void *data)
+{
+	struct blx__watch_load *load = data;
+	blx_list_entry last = BLX_LIST_ENTRY_INIT;
+	bool has_more =
+		blx_list_more(list) && blx_list_at(list, blx_list_count(list) - 1, &last) == 0;
+
+	if (code == 0) {
+		load_list(load, list, load->dir);
 	}
-	if (key_len > 0) {
-		memcpy(dir + len, "/", 2);
+	if (has_more) {
+		(void)snprintf(load->after, sizeof load->after, "%s", last.name);
 	}
-	return load_pages(load, dir, is_flat(pattern, key_len) ? 0 : BLX_LIST_TREE);
+	blx_list_free(list);
+	if (load_stops(load, error)) {
+		return;
+	}
+	if (has_more) {
+		load_ask_page(load);
+	} else {
+		load_end_reads(load);
+	}
 }
 
-/* Call with the lock held. */
-static void load_hand_over(struct load *load)
+static void load_ask_page(struct blx__watch_load *load)
 {
-	struct blx__initial *initial = load->initial;
-	blx_watch *watch = load->watch;
+	struct blx__sequence *sequence = &load->opening->sequence;
+	blx_list_opts opts = {.size = sizeof opts,
+		.timeout_ms = load->opening->timeout_ms,
+		.consistency = BLX_READ_LINEARIZABLE,
+		.flags = (is_flat(&load->pattern, load->dir_key_len) ? 0U : BLX_LIST_TREE) |
+			 (load->has_values ? 0U : BLX_LIST_NO_VALUES),
+		.limit = PAGE,
+		.after = load->after};
 
-	if (initial->changed.count > 1) {
-		qsort((void *)initial->changed.at, initial->changed.count, sizeof(struct value *),
-			compare_changes);
-	}
-	initial->revision = watch->lanes[0].at.revision - 1;
-	initial->group = watch->lanes[0].group;
-	watch->initial = initial;
-	watch->is_loading = false;
-	watch->progress = 0;
+	blx__sequence_step(
+		sequence, blx_list_children_async(sequence->client, load->dir, &opts, load_on_page,
+				  load, &sequence->next, &sequence->error));
 }
 
-int blx__watch_load(blx_watch *watch, const char *pattern, uint32_t timeout_ms, blx_error *error)
+static void load_children(struct blx__watch_load *load)
 {
-	struct load load = {.watch = watch,
-		.client = watch->client,
-		.timeout_ms = timeout_ms != 0 ? timeout_ms : BLX_TIMEOUT_DEFAULT_MS,
-		.has_values = (watch->spec.flags & BLX__WATCH_NO_VALUES) == 0,
-		.initial = blx__calloc(1, sizeof *load.initial),
-		.error = BLX_ERROR_INIT};
-	int rv = load.initial != NULL ? blx__client_may_wait(load.client, &load.error)
-				      : load_fail(&load, BLX_ENOMEM);
+	if (!load->has_star) {
+		load_end_reads(load);
+		return;
+	}
+	if (load->dir_key_len > 0) {
+		memcpy(load->dir + strlen(load->dir), "/", 2);
+	}
+	load_ask_page(load);
+}
 
-	watch->is_loading = true;
-	rv = rv != 0 ? rv
-		     : blx__pattern_parse(pattern, strlen(pattern), &load.pattern, &load.error);
-	rv = rv != 0 ? rv : load_state(&load);
-	rv = rv != 0 ? rv : load_catch_up(&load);
+/* Like the watch, the list leaves out what access rules hide. */
+static void load_on_value(int code, const blx_error *error, blx_list *list, void *data)
+{
+	struct blx__watch_load *load = data;
+
+	if (code == 0) {
+		load_list(load, list, "");
+	}
+	blx_list_free(list);
+	if (!load_stops(load, code == BLX_EPERM && load->has_star ? NULL : error)) {
+		load_children(load);
+	}
+}
+
+/* Reads the value of the pattern's directory itself. */
+static void load_ask_value(struct blx__watch_load *load)
+{
+	struct blx__sequence *sequence = &load->opening->sequence;
+	blx_read_opts opts = {.size = sizeof opts,
+		.timeout_ms = load->opening->timeout_ms,
+		.consistency = BLX_READ_LINEARIZABLE};
+	const char *path = load->dir;
+
+	blx__sequence_step(
+		sequence, blx_get_many_async(sequence->client, &path, 1, &opts, load_on_value, load,
+				  &sequence->next, &sequence->error));
+}
+
+/* ---- the load -------------------------------------------------------------------------- */
+
+static int load_create(struct blx__watch_opening *opening, blx_error *error)
+{
+	struct blx__watch_load *load = blx__calloc(1, sizeof *load);
+	bool has_values = (opening->spec.flags & BLX__WATCH_NO_VALUES) == 0;
+	blx_watch_opts opts = {.size = sizeof opts,
+		.flags = has_values ? 0 : BLX_WATCH_NO_VALUES,
+		.on_event = load_on_event,
+		.data = load};
+	int rv;
+
+	opening->load = load;
+	if (load != NULL) {
+		load->initial = blx__calloc(1, sizeof *load->initial);
+	}
+	if (load == NULL || load->initial == NULL) {
+		(void)blx__error_set(error, BLX_ENOMEM, "watch: out of memory");
+		return BLX_ENOMEM;
+	}
+	load->opening = opening;
+	load->has_values = has_values;
+	blx_error_init(&load->error);
+	rv = blx__pattern_parse(opening->pattern, strlen(opening->pattern), &load->pattern, error);
 	if (rv != 0) {
-		blx__initial_destroy(load.initial);
-		blx__error_copy(error, &load.error);
 		return rv;
 	}
-	load_hand_over(&load);
-	return 0;
+	load->has_star = blx__pattern_dir(&load->pattern, &load->dir_key_len);
+	(void)blx__path_format(load->pattern.key, load->dir_key_len, load->dir);
+	return blx__watch_open_loading(opening->sequence.client, opening->spec.text, &opts,
+		&opening->position, &load->watch, error);
+}
+
+void blx__watch_load_begin(struct blx__sequence *sequence)
+{
+	struct blx__watch_opening *opening = blx__watch_opening_of(sequence);
+	struct blx__watch_load *load;
+
+	if (load_create(opening, &sequence->error) != 0) {
+		blx__sequence_end(sequence, &sequence->error);
+		return;
+	}
+	load = opening->load;
+	if (blx__pattern_matches(&load->pattern, load->pattern.key, load->dir_key_len)) {
+		load_ask_value(load);
+	} else {
+		load_children(load);
+	}
+}
+
+void blx__watch_load_destroy(struct blx__watch_load *load)
+{
+	if (load != NULL) {
+		blx_watch_free(load->watch);
+		blx__initial_destroy(load->initial);
+		blx__free(load);
+	}
 }

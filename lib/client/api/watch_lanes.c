@@ -90,6 +90,22 @@ int blx__watch_set_position(blx_watch *watch, const struct blx__position *positi
 	return 0;
 }
 
+void blx__watch_drop_lanes(blx_watch *watch)
+{
+	if (watch->lanes != &watch->only) {
+		blx__free(watch->lanes);
+	}
+	watch->generation++;
+	watch->kind = 0;
+	watch->only = (struct blx__lane){.watch = watch};
+	watch->lanes = &watch->only;
+	watch->lanes_count = 1;
+	watch->has_groups = false;
+	watch->spec.flags &= (uint8_t)~BLX__WATCH_GROUPS;
+	watch->spec.move = 0;
+	watch->spec.least = 0;
+}
+
 /* ---- turns ------------------------------------------------------------------------- */
 
 static void pass_move(struct blx__lane *lane)
@@ -233,7 +249,7 @@ struct blx__mark blx__mark_of(const struct blx__lane *lane, uint64_t *revisions)
 }
 
 /* The lanes are ahead of the reader by the events that it has not read. */
-static void position_of(const blx_watch *watch, struct blx__position *position)
+void blx__watch_get_position(const blx_watch *watch, struct blx__position *position)
 {
 	uint64_t revisions[BLX__GROUPS_MAX];
 	struct blx__mark mark = blx__mark_of(&watch->lanes[0], revisions);
@@ -259,7 +275,7 @@ void blx__watch_position(blx_watch *watch, char ret_text[BLX_WATCH_POSITION_SIZE
 	struct blx__position position;
 
 	(void)pthread_mutex_lock(&watch->lock);
-	position_of(watch, &position);
+	blx__watch_get_position(watch, &position);
 	(void)pthread_mutex_unlock(&watch->lock);
 	blx__position_format(&position, ret_text);
 }
@@ -280,11 +296,12 @@ int blx_watch_position(blx_watch *watch, char *ret_text, size_t size, blx_error 
 			"this watch was opened before a fork(); open another one in the child");
 	}
 	(void)pthread_mutex_lock(&watch->lock);
-	is_early = watch->initial != NULL;
+	is_early = watch->initial != NULL || watch->kind == 0;
 	(void)pthread_mutex_unlock(&watch->lock);
 	if (is_early) {
 		return blx__error_set(error, BLX_EBUSY,
-			"watch %.100s: has no position until it has reported all present values",
+			"watch %.100s: has no position until it has found its start and reported "
+			"all present values",
 			watch->spec.text);
 	}
 	blx__watch_position(watch, text);

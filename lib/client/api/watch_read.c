@@ -103,6 +103,19 @@ static void event_take(blx_watch *watch, blx_event *event)
 	take_audit(watch, &from, event);
 }
 
+static void resume_or_end(blx_watch *watch)
+{
+	if (!watch->resumes) {
+		blx__watch_end(watch, BLX_ECOMPACTED, watch->last.message);
+		return;
+	}
+	watch->last.code = 0;
+	blx__watch_drop_lanes(watch);
+	if (blx__watch_open_start(watch, 0) == BLX_EUNAVAILABLE) {
+		watch->end.code = BLX_ECANCELED; /* the member has stopped meanwhile */
+	}
+}
+
 /* Takes the next event. Returns false if there is none. */
 static bool take(blx_watch *watch, blx_event *event)
 {
@@ -121,7 +134,7 @@ static bool take(blx_watch *watch, blx_event *event)
 		event->revision = watch->compacted;
 		event->group = watch->group;
 		watch->compacted = 0;
-		blx__watch_end(watch, BLX_ECOMPACTED, watch->last.message);
+		resume_or_end(watch);
 	} else {
 		return false;
 	}

@@ -43,7 +43,7 @@ test('unit-api-cut',
   suite: 'unit', timeout: 120)
 test('unit-api-watch-start',
   executable('test-api-watch-start', files('test_watch_start.c'),
-    link_args: '-Wl,--wrap=blx__client_call,--wrap=blx__watches_add', kwargs: one_args),
+    link_args: '-Wl,--wrap=blx__client_start,--wrap=blx__watches_add', kwargs: one_args),
   suite: 'unit', timeout: 120)
 # Every public function in every state: the table is written from the headers.
 states_table = custom_target('states_table.c', output: 'states_table.c',

@@ -527,7 +527,7 @@ Test(watch, refuses_what_is_none, .init = begin, .fini = end)
 	cr_assert_eq(blx_watch_open(client, NULL, NULL, &watch, &error), BLX_EINVAL);
 	cr_assert_eq(blx_watch_open(client, "/a", NULL, NULL, &error), BLX_EINVAL);
 	cr_assert_eq(blx_watch_open(client, "a", NULL, &watch, &error), BLX_EINVAL);
-	opts.flags = 16;
+	opts.flags = 64;
 	cr_assert_eq(blx_watch_open(client, "/a", &opts, &watch, &error), BLX_EINVAL);
 	opts.flags = 0;
 	opts.progress_ms = 99;

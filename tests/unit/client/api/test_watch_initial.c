@@ -123,6 +123,67 @@ Test(initial, has_a_position_from_the_end_of_the_values_on, .init = begin, .fini
 	cr_assert_eq(blx_watch_open(one.client, "/a/*", &opts, &watch, NULL), BLX_EINVAL);
 }
 
+/* Returns the kind of the next event, or the error. */
+static int next_kind(blx_watch *watch)
+{
+	blx_event event = BLX_EVENT_INIT;
+	int rv = blx_watch_next(watch, ONE_LONG_MS, &event, &one.error);
+
+	return rv != 0 ? rv : event.kind;
+}
+
+static char story[64]; /* the kinds of the events, as digits; 'E': the end */
+static sem_t synced;
+
+static void note_kind(int code, const blx_error *error, const blx_event *event, void *data)
+{
+	story[strlen(story)] = code != 0 ? 'E' : (char)('0' + event->kind);
+	if (code != 0 || event->kind == BLX_EVENT_SYNCED) {
+		(void)sem_post(&synced);
+	}
+}
+
+Test(initial, resumes_with_less_after_the_loss_of_a_right, .init = begin, .fini = end)
+{
+	static const char rights[] = "\"read\",\"list\",\"watch\"";
+	blx_watch_opts opts = {.size = sizeof opts,
+		.flags = BLX_WATCH_INITIAL | BLX_WATCH_RESUME,
+		.timeout_ms = ONE_LONG_MS,
+		.on_event = note_kind};
+	blx_watch *watch;
+
+	(void)sem_init(&synced, 0, 0);
+	one_put(&one, "/a/1", "v");
+	one_put(&one, "/a/2", "v");
+	one_allow(&one, "/:acl/1", "/a/1", rights);
+	one_allow(&one, "/:acl/2", "/a/2", rights);
+	one_put(&one, "/:config/acl.enabled", "1");
+	OK(blx_watch_open(ways[2], "/a/*", &opts, &watch, &one.error));
+	cr_assert_eq(sem_wait(&synced), 0);
+	OK(blx_delete(one.client, "/:acl/2", NULL, NULL, &one.error));
+	cr_assert_eq(sem_wait(&synced), 0);
+	cr_assert_str_eq(story, "116416");
+	OK(blx_delete(one.client, "/:acl/1", NULL, NULL, &one.error));
+	cr_assert_eq(sem_wait(&synced), 0);
+	cr_assert_str_eq(story, "1164164E");
+	blx_watch_free(watch);
+	(void)sem_destroy(&synced);
+}
+
+Test(initial, without_a_wait_makes_its_descriptor_readable, .init = begin, .fini = end)
+{
+	one_put(&one, "/a/1", "v");
+	for (int way = 0; way < WAYS; way++) {
+		blx_watch *watch = open_initial(ways[way], "/a/*", BLX_WATCH_NO_WAIT);
+		struct pollfd entry = {.fd = blx_watch_fd(watch), .events = POLLIN};
+
+		cr_assert_eq(poll(&entry, 1, ONE_LONG_MS), 1);
+		cr_assert_eq(next_kind(watch), BLX_EVENT_PUT);
+		cr_assert_eq(next_kind(watch), BLX_EVENT_SYNCED);
+		blx_watch_free(watch);
+	}
+}
+
 struct counts {
 	unsigned present;
 	unsigned out_of_order;

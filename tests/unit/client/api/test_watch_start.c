@@ -6,7 +6,7 @@
 #include "one_fixture.h"
 #include "support/test.h"
 
-#include "client/handle/client.h"
+#include "client/handle/sequence.h"
 #include "cluster/serve/watches.h"
 #include "core/base/error.h"
 #include "store/watch/arrivals.h"
@@ -37,7 +37,14 @@ static const struct step *script; /* NULL: the member answers */
 static size_t steps_left;
 static atomic_bool is_map_old;
 
-static void answer_with(const struct step *step, uint8_t start, struct blx__answer *answer)
+/* The answer to the one request in flight. */
+static struct {
+	int code;
+	struct blx__buf body;
+	blx__client_cb cb;
+} answer;
+
+static void answer_with(const struct step *step, uint8_t start)
 {
 	struct blx__watch_tail tail = {.done = step->done, .founded = {step->founded}};
 	struct blx__arrivals arrivals = {.from = {step->arrived}, .lost = step->lost};
@@ -53,35 +60,47 @@ static void answer_with(const struct step *step, uint8_t start, struct blx__answ
 	}
 	blx__watch_tail_put(&body, &tail);
 	cr_assert(blx__buf_ok(&body));
-	answer->body = body.data;
-	answer->body_len = body.len;
+	answer.body = body;
 }
 
-int __real_blx__client_call(blx_client *client, const struct blx__ask *ask,
-	struct blx__answer *ret_answer, blx_error *error);
-int __wrap_blx__client_call(blx_client *client, const struct blx__ask *ask,
-	struct blx__answer *ret_answer, blx_error *error);
+static void give_answer(const struct blx__response *paused, void *data)
+{
+	struct blx__buf body = answer.body;
 
-int __wrap_blx__client_call(blx_client *client, const struct blx__ask *ask,
-	struct blx__answer *ret_answer, blx_error *error)
+	answer.cb(
+		&(struct blx__response){
+			.code = answer.code, .body = body.data, .body_len = body.len},
+		data);
+	blx__buf_finish(&body);
+}
+
+int __real_blx__client_start(blx_client *client, const struct blx__ask *ask, blx__client_cb cb,
+	void *data, blx_error *error);
+int __wrap_blx__client_start(blx_client *client, const struct blx__ask *ask, blx__client_cb cb,
+	void *data, blx_error *error);
+
+/* Only the requests of the open can be canceled. */
+int __wrap_blx__client_start(blx_client *client, const struct blx__ask *ask, blx__client_cb cb,
+	void *data, blx_error *error)
 {
 	struct blx__watch_spec spec;
 
-	if (ask->op != BLX__OP_WATCH || script == NULL) {
-		return __real_blx__client_call(client, ask, ret_answer, error);
+	if (ask->op != BLX__OP_WATCH || ask->ret_op == NULL || script == NULL) {
+		return __real_blx__client_start(client, ask, cb, data, error);
 	}
 	cr_assert_eq(blx__watch_spec_get(ask->encoded->data, ask->encoded->len, &spec), 0);
 	blx__buf_finish(ask->encoded);
-	*ret_answer = (struct blx__answer){.code = 0};
-	if ((spec.flags & BLX__WATCH_GROUPS) == 0) {
-		return blx__error_set(error, BLX_EVERSION, "the pattern reaches sharded keys");
+	blx__buf_init(&answer.body);
+	answer.cb = cb;
+	answer.code = (spec.flags & BLX__WATCH_GROUPS) == 0 ? BLX_EVERSION : 0;
+	if (answer.code == 0) {
+		cr_assert_gt(steps_left, 0, "one request too many, to group %u", ask->group);
+		cr_assert_eq(ask->group, script->group, "%zu steps are left", steps_left);
+		cr_assert_eq(spec.move, script->confirm, "%zu steps are left", steps_left);
+		answer_with(script++, spec.start);
+		steps_left--;
 	}
-	cr_assert_gt(steps_left, 0, "one request too many, to group %u", ask->group);
-	cr_assert_eq(ask->group, script->group, "%zu steps are left", steps_left);
-	cr_assert_eq(spec.move, script->confirm, "%zu steps are left", steps_left);
-	answer_with(script++, spec.start, ret_answer);
-	steps_left--;
-	return 0;
+	return blx__client_pause(client, 0, give_answer, data, ask->ret_op, error);
 }
 
 void __real_blx__watches_add(struct blx__watches *watches, struct blx__request *request);
