@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/handle/client.h"
 
+#include "client/handle/alarm.h"
 #include "client/handle/op.h"
 #include "client/handle/root.h"
 #include "client/handle/waiter.h"
@@ -35,11 +36,13 @@ int blx__client_init(blx_client *client, const struct blx__client_ops *ops, stru
 		return blx__error_set(error, BLX_ENOMEM, "open a handle: out of memory");
 	}
 	blx__tasks_init(&client->tasks);
+	atomic_init(&client->alarms, NULL);
 	return 0;
 }
 
 void blx__client_finish(blx_client *client)
 {
+	blx__alarms_destroy(atomic_load(&client->alarms));
 	blx__tasks_finish(&client->tasks);
 	blx__sessions_finish(&client->sessions);
 	blx__freelist_finish(&client->freelist);

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_client = static_library('blx-client',
   files(
-    'addresses.c', 'both.c', 'client.c', 'enrolled.c', 'hosts.c', 'join.c', 'near.c', 'op.c',
+    'addresses.c', 'alarm.c', 'both.c', 'client.c', 'enrolled.c', 'hosts.c', 'join.c', 'near.c', 'op.c',
     'opening.c', 'reasons.c', 'remote.c', 'remote_conn.c', 'remote_reply.c', 'role_check.c',
     'root.c', 'secure.c', 'sequence.c', 'session.c', 'task.c', 'waiter.c'),
   include_directories: [inc_public, inc_lib], dependencies: [dep_threads, dep_jansson, dep_openssl], pic: true,
