@@ -192,6 +192,7 @@ static bool names_the_flag(int code)
 
 void case_refusals(const char *dir)
 {
+	blx_lease_opts with_thread = {.size = sizeof with_thread, .on_lost = free};
 	blx_lease *lease = NULL;
 	blx_node *node = NULL;
 	blx_client *client;
@@ -206,7 +207,9 @@ void case_refusals(const char *dir)
 	host_start_all(&host);
 	client = blx_node_client(host.nodes[0]);
 	CHECK(names_the_flag(blx_async(client, never_run, never_called, NULL, NULL, &host_error)));
-	CHECK(names_the_flag(blx_lease_hold(client, NULL, &lease, &host_error)));
+	CHECK(names_the_flag(blx_lease_hold(client, &with_thread, &lease, &host_error)));
+	CHECK(blx_lease_hold(client, NULL, &lease, &host_error) == BLX_EINVAL);
+	CHECK(strstr(host_error.message, "on_change") != NULL);
 	CHECK(blx_put(client, "/a", "1", 1, NULL, NULL, &host_error) == BLX_EINVAL);
 	while (refused_names == 0) {
 		host_turn(&host);

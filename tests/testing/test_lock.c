@@ -273,13 +273,12 @@ Test(holder, learns_of_a_delete_under_a_new_leader)
 	}
 }
 
-/* Writes more than a member's history keeps. */
+/* Writes more than the 16 MiB of a member's history, which also keeps each previous value. */
 static void compact(void)
 {
-	static char value[BLX_VALUE_LEN_MAX / 4];
+	static char value[BLX_VALUE_LEN_MAX];
 
-	OK(blx_config_set(client, "history.bytes", "1048576", 0, NULL, &error));
-	for (int i = 0; i < 8; i++) {
+	for (int i = 0; i < 9; i++) {
 		OK(blx_put(client, "/ballast", value, sizeof value, NULL, NULL, &error));
 	}
 }

@@ -1,54 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Leases. Granting a lease puts its value, revoking it deletes the value. Only the renewal is
- * a separate call, which is not written to the log. A separate thread renews a held lease,
- * because the host's own loops may be blocked.
+ * a separate call, which is not written to the log.
  */
 #include <blixard/lease.h>
 
 #include "client/kit/lease.h"
 #include "client/api/txn.h"
-#include "client/api/write.h"
-#include "core/base/buf.h"
+#include "client/handle/sequence.h"
+#include "client/kit/deadline.h"
 #include "core/base/codec.h"
 #include "core/base/error.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
-#include "core/base/time.h"
 #include "core/os/cancel.h"
-#include "core/os/fd.h"
-#include "client/handle/client.h"
 #include "store/kv/json.h"
-#include "core/os/thread.h"
-#include "core/os/uv_env.h"
 
 #include <inttypes.h>
 #include <jansson.h>
-#include <pthread.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 #include <sys/random.h>
-#include <time.h>
-#include <unistd.h>
 
-/* Number of renewals within the time to live. */
-#define KEEPS_PER_TTL 3
+/* Pause before a revocation that the handle has deferred. */
+#define RETRY_MS  20
 
-/* Minimum timeout of a renewal. Otherwise the timeout is the time left. */
-#define KEEP_TIMEOUT_MIN_MS 20
-
-/* Pause after a failed renewal. */
-#define RETRY_MS 50
-
-/* Timeout for revoking a lease after its grant was canceled. The caller waits for this. */
-#define CANCELED_REVOKE_MS 500
-
-#define PATH_SIZE          sizeof "/:leases/0123456789abcdef"
-
-/* ---- leases by id ---------------------------------------------------------------- */
+#define PATH_SIZE sizeof "/:leases/0123456789abcdef"
 
 static void path_of(uint64_t id, char ret_path[PATH_SIZE])
 {
@@ -101,11 +79,19 @@ static int draw_id(uint64_t *ret_id, blx_error *error)
 	return 0;
 }
 
-/* The caller has no result for this, and others may wait for the lease's locks for a day. */
-static void on_given_up(int code, const blx_error *error, uint64_t id, void *data)
+int blx__lease_check_grant(uint32_t ttl_ms, const char *holder, blx_error *error)
 {
-	(void)data;
-	if (code != 0 && code != BLX_ENOENT) {
+	BLX__CLEANUP_FREE char *record = NULL;
+
+	return record_of(ttl_ms, holder, &record, error);
+}
+
+/* ---- revocations that nobody checks ------------------------------------------------ */
+
+/* The caller has no result for this, and others may wait for the lease's locks for a day. */
+static void warn_unless_revoked(uint64_t id, const blx_error *error)
+{
+	if (error->code != 0 && error->code != BLX_ENOENT) {
 		blx__log(BLX__LOG_WARN, "lease",
 			"cannot revoke a lease, so its locks and values may stay until it expires; "
 			"run \"blixard lease revoke %016" PRIx64 "\" (%s)",
@@ -113,23 +99,67 @@ static void on_given_up(int code, const blx_error *error, uint64_t id, void *dat
 	}
 }
 
-/* Revokes a lease, even if the call that granted it was canceled. The loop thread cannot wait, and
- * only begins that. If this fails, the lease expires. */
-static void give_up(blx_client *client, uint64_t id, uint32_t timeout_ms)
-{
-	blx_error error = BLX_ERROR_INIT;
-	int rv;
+/* A loop may free more leases at once than its handle has room for writes. */
+struct revocation {
+	blx_client *client;
+	uint64_t id;
+	uint64_t until_ns;
+};
 
+static void revocation_send(const struct blx__response *paused, void *data);
+
+static void revocation_on_answer(int code, const blx_error *error, uint64_t id, void *data)
+{
+	struct revocation *revocation = data;
+
+	(void)code;
+	if (!blx__write_was_deferred(error) || blx__client_now_ns() >= revocation->until_ns ||
+		blx__client_pause(
+			revocation->client, RETRY_MS, revocation_send, data, NULL, NULL) != 0) {
+		warn_unless_revoked(id, error);
+		blx__free(revocation);
+	}
+}
+
+static void revocation_send(const struct blx__response *paused, void *data)
+{
+	struct revocation *revocation = data;
+	blx_error error = BLX_ERROR_INIT;
+	int rv = blx_lease_revoke_async(revocation->client, revocation->id,
+		blx__left_ms(revocation->until_ns), revocation_on_answer, data, NULL, &error);
+
+	(void)paused;
+	if (rv != 0) {
+		revocation_on_answer(rv, &error, revocation->id, data);
+	}
+}
+
+void blx__lease_give_up(blx_client *client, uint64_t id, uint32_t left_ms)
+{
+	uint32_t timeout_ms = left_ms < BLX_TIMEOUT_DEFAULT_MS ? left_ms : BLX_TIMEOUT_DEFAULT_MS;
+	struct revocation revocation = {client, id, blx__until_ns(timeout_ms)};
+	blx_error error = BLX_ERROR_INIT;
+
+	if (left_ms == 0) {
+		return;
+	}
 	if (client->ops->on_loop(client)) {
-		rv = blx_lease_revoke_async(
-			client, id, timeout_ms, on_given_up, NULL, NULL, &error);
+		void *copy = blx__memdup(&revocation, sizeof revocation);
+
+		if (copy != NULL) {
+			revocation_send(NULL, copy);
+			return;
+		}
+		(void)blx__error_set(&error, BLX_ENOMEM, "out of memory");
 	} else {
 		blx__cancel_hold();
-		rv = blx_lease_revoke(client, id, timeout_ms, &error);
+		(void)blx_lease_revoke(client, id, timeout_ms, &error);
 		blx__cancel_release();
 	}
-	on_given_up(rv, &error, id, NULL);
+	warn_unless_revoked(id, &error);
 }
+
+/* ---- blocking forms -------------------------------------------------------------- */
 
 static int put_new(blx_client *client, const char *record, uint32_t timeout_ms, uint64_t *ret_id,
 	blx_error *error)
@@ -150,7 +180,7 @@ static int put_new(blx_client *client, const char *record, uint32_t timeout_ms, 
 		rv = blx_put_if_absent(client, path, record, strlen(record), &opts, NULL, &why);
 	} while (rv == BLX_EEXIST);
 	if (rv == BLX_ECANCELED && why.outcome == BLX_OUTCOME_UNKNOWN) {
-		give_up(client, id, CANCELED_REVOKE_MS);
+		blx__lease_give_up(client, id, BLX__LEASE_CANCELED_REVOKE_MS);
 	}
 	if (rv != 0) {
 		blx__error_copy(error, &why);
@@ -358,330 +388,4 @@ int blx_lease_revoke_async(blx_client *client, uint64_t id, uint32_t timeout_ms,
 		rv = blx_delete_async(client, path, &opts, on_ended, pending, ret_op, error);
 	}
 	return free_unless_begun(rv, pending);
-}
-
-/* ---- held leases ----------------------------------------------------------------- */
-
-struct blx_lease {
-	blx_client *client; /* borrowed */
-	uint64_t id;
-	uint32_t ttl_ms;
-	void (*on_lost)(void *data);
-	void *data;
-	unsigned moves; /* of the client, when the lease was granted */
-	pthread_t thread;
-	struct blx__cancel cancel; /* ends the calls of the thread, but not those of on_lost */
-	pthread_mutex_t lock;
-	pthread_cond_t changed;
-	/* All that follows is under lock. */
-	bool releasing;
-	bool lost;
-	bool is_abandoned; /* it counts as lost, but may still be in the store */
-	bool is_due;       /* the next renewal does not wait for its time */
-	uint64_t until_ns; /* until when the lease can be relied on */
-	int fd;            /* owned; -1: never requested */
-	blx__lease_renewed_cb on_renewed;
-	void *on_renewed_data;
-};
-
-void(blx_lease_opts_init)(blx_lease_opts *opts)
-{
-	blx__opts_init_first(opts, offsetof(blx_lease_opts, flags));
-}
-
-/* A promoted or restored cluster may have the lease, but not the locks that were bound to it. */
-static uint32_t renewed_for_ms(const blx_lease *lease)
-{
-	uint64_t now = blx__client_now_ns();
-
-	return now >= lease->until_ns || atomic_load(&lease->client->moves) != lease->moves
-		       ? 0
-		       : (uint32_t)((lease->until_ns - now) / BLX__NS_PER_MS);
-}
-
-static uint32_t left_ms(const blx_lease *lease)
-{
-	return lease->lost ? 0 : renewed_for_ms(lease);
-}
-
-/* Call with the lock held. */
-static void lose(blx_lease *lease)
-{
-	lease->lost = true;
-	if (lease->fd >= 0) {
-		(void)eventfd_write(lease->fd, 1);
-	}
-	(void)pthread_cond_broadcast(&lease->changed);
-}
-
-/* Call with the lock held; releases it while waiting. Returns whether the renewals have ended. */
-static bool sleep_for(blx_lease *lease, uint32_t ms)
-{
-	uint64_t until_ns = blx__client_now_ns() + ms * BLX__NS_PER_MS;
-	struct timespec until = blx__deadline(until_ns);
-
-	while (!lease->releasing && !lease->lost && !lease->is_due &&
-		blx__client_now_ns() < until_ns) {
-		(void)pthread_cond_timedwait(&lease->changed, &lease->lock, &until);
-	}
-	lease->is_due = false;
-	return lease->releasing || lease->lost;
-}
-
-/* Renews the lease. Call with the lock held; releases it during the call. The timeout is at
- * most the time left. */
-static int keep_once(blx_lease *lease)
-{
-	uint64_t sent_ns = blx__client_now_ns();
-	uint32_t timeout_ms = left_ms(lease);
-	blx_error error = BLX_ERROR_INIT;
-	int rv;
-
-	(void)pthread_mutex_unlock(&lease->lock);
-	if (timeout_ms > lease->ttl_ms / 2) {
-		timeout_ms = lease->ttl_ms / 2;
-	}
-	rv = blx_lease_renew(lease->client, lease->id,
-		timeout_ms > KEEP_TIMEOUT_MIN_MS ? timeout_ms : KEEP_TIMEOUT_MIN_MS, &error);
-	(void)pthread_mutex_lock(&lease->lock);
-	if (rv == 0) {
-		lease->until_ns = sent_ns + lease->ttl_ms * BLX__NS_PER_MS;
-	}
-	return rv;
-}
-
-/* Call with the lock held; releases it during the call. The next renewal may be late by the
- * timeout. */
-static void tell_renewed(blx_lease *lease)
-{
-	blx__lease_renewed_cb cb = lease->on_renewed;
-	void *data = lease->on_renewed_data;
-
-	if (cb != NULL && !lease->releasing && !lease->lost) {
-		(void)pthread_mutex_unlock(&lease->lock);
-		cb(data, lease->ttl_ms / KEEPS_PER_TTL / 2);
-		(void)pthread_mutex_lock(&lease->lock);
-	}
-}
-
-static void *lease_run(void *data)
-{
-	blx_lease *lease = data;
-	uint32_t wait_ms = lease->ttl_ms / KEEPS_PER_TTL;
-
-	blx__cancel_use(&lease->cancel);
-	(void)pthread_mutex_lock(&lease->lock);
-	while (!sleep_for(lease, wait_ms)) {
-		int rv = keep_once(lease);
-
-		if (rv == BLX_ENOENT || left_ms(lease) == 0) {
-			lose(lease);
-		} else if (rv == 0) {
-			tell_renewed(lease);
-		}
-		wait_ms = rv == 0 ? lease->ttl_ms / KEEPS_PER_TTL : RETRY_MS;
-		if (rv != 0 && left_ms(lease) < wait_ms) {
-			wait_ms = left_ms(lease) / 2 + 1;
-		}
-	}
-	blx__cancel_use(NULL);
-	if (lease->lost && !lease->releasing && lease->on_lost != NULL) {
-		(void)pthread_mutex_unlock(&lease->lock);
-		lease->on_lost(lease->data);
-		return NULL;
-	}
-	(void)pthread_mutex_unlock(&lease->lock);
-	return NULL;
-}
-
-static void lease_free(blx_lease *lease)
-{
-	if (lease->fd >= 0) {
-		(void)close(lease->fd);
-	}
-	blx__cancel_finish(&lease->cancel);
-	(void)pthread_mutex_destroy(&lease->lock);
-	(void)pthread_cond_destroy(&lease->changed);
-	blx__free(lease);
-}
-
-static blx_lease *lease_create(blx_client *client, const blx_lease_opts *opts)
-{
-	blx_lease *lease = blx__calloc(1, sizeof *lease);
-
-	if (lease == NULL) {
-		return NULL;
-	}
-	lease->client = client;
-	lease->fd = -1;
-	lease->ttl_ms = opts->ttl_ms != 0 ? opts->ttl_ms : BLX_LEASE_TTL_DEFAULT_MS;
-	lease->on_lost = opts->on_lost;
-	lease->data = opts->data;
-	(void)pthread_mutex_init(&lease->lock, NULL);
-	blx__cond_init(&lease->changed);
-	blx__cancel_init(&lease->cancel);
-	return lease;
-}
-
-int blx__lease_hold(blx_client *client, const blx_lease_opts *opts, uint32_t timeout_ms,
-	blx_lease **ret_lease, blx_error *error)
-{
-	uint64_t began_ns = blx__client_now_ns();
-	blx_lease *lease;
-	int rv;
-
-	if (blx__uv_env_is_threadless(client->desk->env)) {
-		return blx__error_set_write(error, BLX_EINVAL, BLX_OUTCOME_NOT_APPLIED,
-			"lease: its renewal needs a thread, and the member has "
-			"BLX_NODE_NO_THREADS; use blx_lease_grant_async() and "
-			"blx_lease_renew_async()");
-	}
-	lease = lease_create(client, opts);
-	if (lease == NULL) {
-		return blx__error_set_write(
-			error, BLX_ENOMEM, BLX_OUTCOME_NOT_APPLIED, "lease: out of memory");
-	}
-	rv = blx_lease_grant(client, lease->ttl_ms, opts->holder, timeout_ms, &lease->id, error);
-	lease->until_ns = began_ns + lease->ttl_ms * BLX__NS_PER_MS;
-	lease->moves = atomic_load(&client->moves);
-	if (rv == 0 && blx__thread_start(&lease->thread, "blixard-lease", lease_run, lease) != 0) {
-		give_up(client, lease->id, timeout_ms);
-		rv = blx__error_set_write(error, BLX_ENOMEM, BLX_OUTCOME_NOT_APPLIED,
-			"lease: no thread could be started to renew it");
-	}
-	if (rv != 0) {
-		lease_free(lease);
-		return rv;
-	}
-	*ret_lease = lease;
-	return 0;
-}
-
-int blx_lease_hold(blx_client *client, const blx_lease_opts *user_opts, blx_lease **ret_lease,
-	blx_error *error)
-{
-	BLX__ENTER(error);
-
-	blx_lease_opts opts;
-
-	if (BLX__WRITE_OPTS(&opts, user_opts, BLX_LEASE_OPTS_INIT, error) != 0 ||
-		blx__flags_check(opts.flags, BLX_LOCK_FAIR, "blx_lease_opts",
-			BLX_OUTCOME_NOT_APPLIED, error) != 0) {
-		return BLX_EINVAL;
-	}
-	if (client == NULL || ret_lease == NULL || opts.timeout_ms == BLX_FOREVER) {
-		return blx__error_set_write(error, BLX_EINVAL, BLX_OUTCOME_NOT_APPLIED,
-			"lease: client and ret_lease must not be NULL, and opts.timeout_ms must be "
-			"finite");
-	}
-	return blx__lease_hold(client, &opts, opts.timeout_ms, ret_lease, error);
-}
-
-uint64_t blx_lease_id(const blx_lease *lease)
-{
-	return lease != NULL ? lease->id : 0;
-}
-
-uint32_t blx_lease_left_ms(blx_lease *lease)
-{
-	if (lease == NULL || blx__client_forked(lease->client)) {
-		return 0; /* the lease belongs to the parent */
-	}
-
-	uint32_t left;
-
-	(void)pthread_mutex_lock(&lease->lock);
-	left = left_ms(lease);
-	(void)pthread_mutex_unlock(&lease->lock);
-	return left;
-}
-
-int blx_lease_fd(blx_lease *lease)
-{
-	int fd;
-
-	if (lease == NULL) {
-		return BLX_EINVAL;
-	}
-	if (blx__client_forked(lease->client)) {
-		return BLX_EFORK;
-	}
-	(void)pthread_mutex_lock(&lease->lock);
-	if (lease->fd < 0) {
-		BLX__RESERVE_STDIO;
-
-		lease->fd = blx__fd_raise(eventfd(lease->lost, EFD_NONBLOCK | EFD_CLOEXEC));
-	}
-	fd = lease->fd;
-	(void)pthread_mutex_unlock(&lease->lock);
-	return fd >= 0 ? fd : BLX_EBUSY;
-}
-
-bool blx__lease_is_lost(blx_lease *lease)
-{
-	bool lost;
-
-	(void)pthread_mutex_lock(&lease->lock);
-	lost = lease->lost;
-	(void)pthread_mutex_unlock(&lease->lock);
-	return lost;
-}
-
-void blx__lease_abandon(blx_lease *lease)
-{
-	(void)pthread_mutex_lock(&lease->lock);
-	if (!lease->lost) {
-		lease->is_abandoned = true;
-		lose(lease);
-	}
-	(void)pthread_mutex_unlock(&lease->lock);
-}
-
-void blx__lease_on_renewed(blx_lease *lease, blx__lease_renewed_cb cb, void *data)
-{
-	(void)pthread_mutex_lock(&lease->lock);
-	lease->on_renewed = cb;
-	lease->on_renewed_data = data;
-	(void)pthread_mutex_unlock(&lease->lock);
-}
-
-void blx__lease_renew_now(blx_lease *lease)
-{
-	(void)pthread_mutex_lock(&lease->lock);
-	lease->is_due = true;
-	(void)pthread_cond_broadcast(&lease->changed);
-	(void)pthread_mutex_unlock(&lease->lock);
-}
-
-void blx__lease_stop(blx_lease *lease)
-{
-	bool was_stopped;
-
-	(void)pthread_mutex_lock(&lease->lock);
-	was_stopped = lease->releasing;
-	lease->releasing = true;
-	(void)pthread_cond_broadcast(&lease->changed);
-	(void)pthread_mutex_unlock(&lease->lock);
-	if (!was_stopped) {
-		/* A renewal may wait for the loop, and the caller may be the loop thread. */
-		blx__cancel_request(&lease->cancel, BLX__CANCEL_ALWAYS);
-		(void)pthread_join(lease->thread, NULL);
-	}
-}
-
-void blx_lease_free(blx_lease *lease)
-{
-	uint32_t left;
-
-	if (lease == NULL || blx__client_forked(lease->client)) {
-		/* a child does not have the thread, and must not revoke the parent's lease */
-		return;
-	}
-	blx__lease_stop(lease);
-	left = lease->is_abandoned ? renewed_for_ms(lease) : left_ms(lease);
-	if (left > 0) { /* otherwise the lease has already expired */
-		give_up(lease->client, lease->id,
-			left < BLX_TIMEOUT_DEFAULT_MS ? left : BLX_TIMEOUT_DEFAULT_MS);
-	}
-	lease_free(lease);
 }

@@ -1,14 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Held leases, for the functions built on them. */
+/* Leases by id, for the functions built on them. */
 #ifndef BLX_KIT_LEASE_H
 #define BLX_KIT_LEASE_H
 
 #include <blixard/lease.h>
-#include <stdbool.h>
 
-/* Like blx_lease_hold(), but the caller has checked the options. */
-int blx__lease_hold(blx_client *client, const blx_lease_opts *opts, uint32_t timeout_ms,
-	blx_lease **ret_lease, blx_error *error);
+/* Timeout for revoking a lease after its grant was canceled. The caller waits for this. */
+#define BLX__LEASE_CANCELED_REVOKE_MS 500
+
+/* Checks the arguments of a grant. BLX_EINVAL. */
+int blx__lease_check_grant(uint32_t ttl_ms, const char *holder, blx_error *error);
+
+/* Revokes a lease that exists for left_ms more, even if the calling function was canceled. The loop
+ * thread cannot wait, and only begins that. If this fails, the lease expires. */
+void blx__lease_give_up(blx_client *client, uint64_t id, uint32_t left_ms);
 
 /* Like blx_txn_put_leased() without its guard, so also for an else-branch. If the lease has ended,
  * the transaction removes the value again. */
@@ -17,23 +22,5 @@ int blx__txn_put_bound(
 
 /* Adds a get of the lease's record. */
 int blx__txn_get_lease(blx_txn *txn, uint64_t lease_id);
-
-/* Unlike a time left of 0, this is final. */
-bool blx__lease_is_lost(blx_lease *lease);
-
-/* ---- for a holder that can lose what it has bound to the lease ---- */
-
-/* Makes the lease count as lost, and ends its renewals. blx_lease_free() still revokes it. */
-void blx__lease_abandon(blx_lease *lease);
-
-/* Lets the lease's thread call cb after each renewal. cb may block for timeout_ms. */
-typedef void (*blx__lease_renewed_cb)(void *data, uint32_t timeout_ms);
-void blx__lease_on_renewed(blx_lease *lease, blx__lease_renewed_cb cb, void *data);
-
-/* Brings the next renewal forward. */
-void blx__lease_renew_now(blx_lease *lease);
-
-/* Ends the thread, and so all callbacks. The lease stays valid until blx_lease_free(). */
-void blx__lease_stop(blx_lease *lease);
 
 #endif

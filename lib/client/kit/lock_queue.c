@@ -93,28 +93,16 @@ static const char *last_before(const blx_list *list, uint64_t revision)
 	return name;
 }
 
-int blx__lock_queue_find_ahead(const struct blx__lock_queue *queue, blx_client *client,
-	uint32_t timeout_ms, struct blx__lock_ahead *ret_ahead, blx_error *error)
+bool blx__lock_queue_find_ahead(const struct blx__lock_queue *queue, const blx_list *list,
+	struct blx__lock_ahead *ret_ahead)
 {
-	blx_list_opts opts = {.size = sizeof opts,
-		.timeout_ms = timeout_ms,
-		.consistency = BLX_READ_LINEARIZABLE,
-		.flags = BLX_LIST_NO_VALUES};
-	const char *name;
-	uint64_t arrival;
-	blx_list *list;
-	int rv = blx_list_children(client, queue->lock_path, &opts, &list, error);
+	uint64_t arrival = arrival_of(list, queue->name);
+	const char *name = last_before(list, arrival);
 
-	if (rv != 0) {
-		return rv;
-	}
-	arrival = arrival_of(list, queue->name);
-	name = last_before(list, arrival);
 	*ret_ahead = (struct blx__lock_ahead){.revision = blx_list_revision(list)};
 	if (name != NULL) {
 		(void)snprintf(
 			ret_ahead->path, sizeof ret_ahead->path, "%s/%s", queue->lock_path, name);
 	}
-	blx_list_free(list);
-	return arrival != 0 ? 0 : BLX_ENOENT;
+	return arrival != 0;
 }

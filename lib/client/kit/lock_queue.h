@@ -11,6 +11,7 @@
 #define BLX_KIT_LOCK_QUEUE_H
 
 #include <blixard/lease.h>
+#include <stdbool.h>
 
 #define BLX__LOCK_WAITER_NAME_LEN 16
 
@@ -44,8 +45,9 @@ struct blx__lock_ahead {
 	uint64_t revision;               /* of the store at the read */
 };
 
-/* Finds the waiter directly ahead. BLX_ENOENT, without a message: this one is not in the queue. */
-int blx__lock_queue_find_ahead(const struct blx__lock_queue *queue, blx_client *client,
-	uint32_t timeout_ms, struct blx__lock_ahead *ret_ahead, blx_error *error);
+/* Finds the waiter directly ahead, in a list of the lock's children. Returns false if this one is
+ * not in the queue. */
+bool blx__lock_queue_find_ahead(const struct blx__lock_queue *queue, const blx_list *list,
+	struct blx__lock_ahead *ret_ahead);
 
 #endif

@@ -331,7 +331,7 @@ Test(lock, a_stop_before_the_call_takes_no_free_lock, .init = begin, .fini = end
 	cr_assert_eq(one.error.outcome, BLX_OUTCOME_NOT_APPLIED);
 	opts.stop_fd = 1000000;
 	cr_assert_eq(blx_elect(one.client, "e", "", 0, &opts, &lock, &one.error), BLX_EINVAL);
-	opts = opts_of(2);
+	opts = opts_of(4);
 	cr_assert_eq(blx_elect(one.client, "e", "", 0, &opts, &lock, &one.error), BLX_EINVAL);
 	cr_assert_eq(one_put(&one, "/a", "2"), revision + 1);
 }

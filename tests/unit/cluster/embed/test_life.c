@@ -3,7 +3,6 @@
  * The life of a member: whenever a call is made, it returns; whatever stands still, a stop ends.
  * That every function bears every state is in test_states.c.
  */
-#include "client/kit/lease.h"
 #include "cluster/embed/node.h"
 #include "one_fixture.h"
 #include "support/test.h"
@@ -188,18 +187,34 @@ Test(life, a_lock_that_is_freed_in_the_hosts_loop_is_released, .init = begin_hos
 	}
 }
 
+static int hold_briefly(blx_client *client, void *data, blx_error *error)
+{
+	blx_lease_opts opts = {.size = sizeof opts, .ttl_ms = 300, .timeout_ms = ONE_LONG_MS};
+
+	return blx_lease_hold(client, &opts, data, error);
+}
+
+Test(life, a_lease_is_lost_while_the_hosts_loop_is_blocked, .init = begin_host, .fini = end)
+{
+	struct pollfd fd = {.events = POLLIN};
+	blx_lease *lease = NULL;
+
+	run_beside_the_loop(hold_briefly, &lease);
+	fd.fd = blx_lease_fd(lease);
+	cr_assert_eq(poll(&fd, 1, ONE_LONG_MS), 1);
+	cr_assert_eq(blx_lease_left_ms(lease), 0);
+	blx_lease_free(lease);
+}
+
 Test(life, a_lease_is_freed_in_the_hosts_loop_during_its_renewal, .init = begin_host, .fini = end)
 {
-	struct pollfd fd = {.fd = blx_node_fd(one.node), .events = POLLIN};
 	blx_lease *lease = NULL;
 	int64_t since;
 
-	run_beside_the_loop(hold, &lease);
-	while (poll(&fd, 1, 0) == 1) {
-		(void)one_process(&one);
+	run_beside_the_loop(hold_briefly, &lease);
+	while (blx_lease_left_ms(lease) > 150) { /* then the renewal waits for the loop */
+		(void)poll(NULL, 0, 10);
 	}
-	blx__lease_renew_now(lease);
-	cr_assert_eq(poll(&fd, 1, ONE_LONG_MS), 1); /* the renewal waits for the loop */
 	since = blx__monotonic_ms();
 	blx_lease_free(lease);
 	cr_assert_lt(blx__monotonic_ms() - since, ONE_LONG_MS);
