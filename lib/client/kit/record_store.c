@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads and writes the records of programs. */
-#include <blixard/record.h>
+#include "client/kit/record_store.h"
 
 #include "client/handle/client.h"
 #include "client/kit/change.h"
@@ -95,9 +95,7 @@ struct write {
 	char *text; /* owned */
 };
 
-/* Returns the record as the store has it, without fields that have their default. Free
- * *ret_text with blx__free(). */
-static int encode(const blx_record *record, char **ret_text, blx_error *error)
+int blx__record_to_stored(const blx_record *record, char **ret_text, blx_error *error)
 {
 	const struct blx__record *table = blx__record_of(record->kind);
 	BLX__CLEANUP_FREE void *from = blx__calloc(1, table->size);
@@ -126,7 +124,7 @@ static int write_init(struct write *write, const blx_write_opts *opts, blx_error
 		return BLX_EINVAL;
 	}
 	rv = blx__record_path(write->record->kind, write->name, write->path, error);
-	return rv == 0 ? encode(write->record, &write->text, error) : rv;
+	return rv == 0 ? blx__record_to_stored(write->record, &write->text, error) : rv;
 }
 
 int blx_record_put(blx_client *client, const char *name, blx_record *record,

@@ -4,7 +4,10 @@
 #include <blixard/record.h>
 #include <blixard/store.h>
 
+#include "client/api/read.h"
 #include "client/handle/hosts.h"
+#include "client/handle/sequence.h"
+#include "client/kit/record_store.h"
 #include "client/kit/status.h"
 #include "core/base/cluster_id.h"
 #include "core/base/mem.h"
@@ -12,6 +15,8 @@
 #include "core/base/time.h"
 #include "core/os/tls/crypto.h"
 #include "store/kv/json.h"
+#include "store/record/cluster/settings.h"
+#include "store/record/table/value.h"
 #include "store/request/invite.h"
 
 #include <jansson.h>
@@ -55,17 +60,6 @@ static int64_t time_of(const json_t *status)
 	return (int64_t)now.tv_sec * 1000;
 }
 
-static int status_read(
-	blx_client *client, uint32_t timeout_ms, json_t **ret_status, blx_error *error)
-{
-	char *text = NULL;
-	int rv = blx_status(client, timeout_ms, &text, error);
-
-	*ret_status = rv == 0 ? blx__json_loads(text, 0) : NULL;
-	blx_free(text);
-	return rv;
-}
-
 static bool has_member(const json_t *status, const char *name)
 {
 	const json_t *member;
@@ -82,47 +76,14 @@ static bool has_member(const json_t *status, const char *name)
 	return false;
 }
 
-/* A member that has just started reports its own clock as the cluster's time, until it has heard a
- * voter. A member that lags may still list the name after its removal. A linearizable read waits
- * for both, also if it finds nothing. */
-static int status_confirmed(blx_client *client, uint32_t timeout_ms, const char *name,
-	json_t **ret_status, blx_error *error)
+/* Takes the cluster's id and some of its members from the status. */
+static int hosts_take(const json_t *status, struct blx__invite *invite, blx_error *error)
 {
-	blx_read_opts opts = BLX_READ_OPTS_INIT;
-	blx_value *value = NULL;
-	int rv = status_read(client, timeout_ms, ret_status, error);
-
-	if (rv != 0 || (!json_is_false(json_object_get(*ret_status, "caught_up")) &&
-			       !has_member(*ret_status, name))) {
-		return rv;
-	}
-	json_decref(*ret_status);
-	opts.consistency = BLX_READ_LINEARIZABLE;
-	opts.timeout_ms = timeout_ms;
-	rv = blx_get(client, "/:tokens", &opts, &value, NULL, error);
-	blx_value_free(value);
-	if (rv != BLX_ECANCELED && !blx_err_is_temporary(rv)) {
-		return status_read(client, timeout_ms, ret_status, error);
-	}
-	if (error != NULL) {
-		error->outcome = BLX_OUTCOME_NOT_APPLIED;
-	}
-	return rv;
-}
-
-/* Takes the cluster's id, its time and some of its members from the status. */
-static int hosts_take(blx_client *client, uint32_t timeout_ms, struct blx__invite *invite,
-	int64_t *ret_time_ms, blx_error *error)
-{
+	const char *id = json_string_value(json_object_get(status, "cluster_id"));
 	const json_t *member;
-	const char *id;
-	json_t *status;
 	size_t i;
-	int rv = status_confirmed(client, timeout_ms, invite->name, &status, error);
+	int rv = 0;
 
-	if (rv != 0) {
-		return rv;
-	}
 	if (has_member(status, invite->name)) {
 		rv = blx__error_set(
 			error, BLX_EEXIST, "make a token: %s is a member already", invite->name);
@@ -135,78 +96,212 @@ static int hosts_take(blx_client *client, uint32_t timeout_ms, struct blx__invit
 	{
 		host_add(invite, member);
 	}
-	id = json_string_value(json_object_get(status, "cluster_id"));
 	if (rv == 0 && (id == NULL || !blx__cluster_id_parse(id, invite->cluster_id) ||
 			       invite->hosts_count == 0)) {
 		rv = blx__error_set(error, BLX_EPROTO, "make a token: the status is malformed");
 	}
-	*ret_time_ms = time_of(status);
-	json_decref(status);
 	return rv;
 }
 
 /* ---- the record ------------------------------------------------------------------------ */
 
-static int record_fill(blx_record *record, const blx_token_opts *opts, const char *key,
-	int64_t time_ms, blx_error *error)
-{
-	int rv = blx_record_set_integer(record, "role", opts->role, error);
+/* The steps: read the status, perhaps again after a linearizable read; for a client, read whether
+ * access rules apply; put the record. */
+struct maker {
+	struct blx__sequence sequence;
+	struct blx__invite invite;
+	uint32_t ttl_ms;
+	uint32_t timeout_ms;
+	blx_token_cb cb; /* NULL: a thread waits */
+	void *data;
 
-	if (rv == 0) {
-		rv = blx_record_set_text(record, "key", key, error);
-	}
-	return rv == 0 ? blx_record_set_integer(record, "expires_at",
-				 (time_ms + opts->ttl_ms) * BLX__NS_PER_MS, error)
-		       : rv;
+	bool is_confirmed; /* the linearizable read has ended */
+	bool is_repeated;  /* the put */
+	bool is_trusted;
+	int64_t time_ms; /* of the cluster */
+	char text[BLX__INVITE_TEXT_SIZE];
+};
+
+static struct maker *maker_of(struct blx__sequence *sequence)
+{
+	return blx__container_of(sequence, struct maker, sequence);
 }
 
-/* Marks the token of a client as trusted if access rules are disabled now. A client that was
- * invited under access rules stays bound by them. */
-static int trust_fill(
-	blx_client *client, const blx_token_opts *opts, blx_record *record, blx_error *error)
+static int record_fill(blx_record *record, const struct maker *maker, blx_error *error)
 {
-	blx_read_opts read = BLX_READ_OPTS_INIT;
-	blx_config config = BLX_CONFIG_INIT;
-	int rv;
-
-	if (opts->role != BLX_TOKEN_CLIENT) {
-		return 0;
-	}
-	read.timeout_ms = opts->timeout_ms;
-	read.consistency = BLX_READ_LINEARIZABLE;
-	rv = blx_config_get(client, &read, &config, error);
-	return rv == 0 ? blx_record_set_integer(record, "trusted", config.acl_enabled == 0, error)
-		       : rv;
-}
-
-static int record_put(blx_client *client, const blx_token_opts *opts,
-	const struct blx__invite *invite, int64_t time_ms, blx_error *error)
-{
-	blx_write_opts write = BLX_WRITE_OPTS_INIT;
 	struct blx__pin public; /* has the same form */
 	char key[BLX__PIN_TEXT_SIZE];
+	int rv;
+
+	if (blx__sign_public(maker->invite.seed, public.bytes) != 0) {
+		return blx__error_set(error, BLX_ENOMEM, "make a token: out of memory");
+	}
+	rv = blx_record_set_integer(record, "role", maker->invite.role, error);
+	if (rv == 0) {
+		rv = blx_record_set_text(record, "key", blx__pin_text(&public, key), error);
+	}
+	if (rv == 0) {
+		rv = blx_record_set_integer(record, "expires_at",
+			(maker->time_ms + maker->ttl_ms) * BLX__NS_PER_MS, error);
+	}
+	return rv == 0 && maker->is_trusted ? blx_record_set_integer(record, "trusted", 1, error)
+					    : rv;
+}
+
+static void record_put(struct maker *maker);
+
+static void record_on_put(int code, const blx_error *error, uint64_t revision, void *data)
+{
+	struct maker *maker = data;
+	struct blx__sequence *sequence = &maker->sequence;
+
+	(void)revision;
+	if (code == BLX_ESESSION && blx__write_was_deferred(error) && !maker->is_repeated) {
+		maker->is_repeated = true;
+		record_put(maker);
+	} else if (code == BLX_ECONFLICT) {
+		(void)blx__error_set(&sequence->error, BLX_EEXIST,
+			"make a token: %s already has one; remove that token first",
+			maker->invite.name);
+		blx__sequence_end(sequence, &sequence->error);
+	} else {
+		blx__sequence_end(sequence, error);
+	}
+}
+
+static void record_put(struct maker *maker)
+{
+	struct blx__sequence *sequence = &maker->sequence;
+	blx_write_opts opts = {.size = sizeof opts, .timeout_ms = maker->timeout_ms};
+	blx_error *error = &sequence->error;
+	char path[BLX__PATH_TEXT_SIZE];
 	blx_record *record = NULL;
+	char *json = NULL;
 	int rv = blx_record_create(BLX_RECORD_TOKEN, NULL, 0, &record, error);
 
-	if (rv == 0 && blx__sign_public(invite->seed, public.bytes) != 0) {
+	rv = rv != 0 ? rv : record_fill(record, maker, error);
+	rv = rv != 0 ? rv : blx__record_to_stored(record, &json, error);
+	rv = rv != 0 ? rv : blx__record_path(BLX_RECORD_TOKEN, maker->invite.name, path, error);
+	rv = rv != 0 ? rv
+		     : blx_cas_revision_async(sequence->client, path, 0, json, strlen(json), &opts,
+			       record_on_put, maker, &sequence->next, error);
+	blx__free(json);
+	blx_record_free(record);
+	blx__sequence_step(sequence, rv);
+}
+
+/* ---- the reads --------------------------------------------------------------------------- */
+
+static void maker_read(struct maker *maker, const char *path, blx_read_cb cb)
+{
+	struct blx__sequence *sequence = &maker->sequence;
+	blx_read_opts opts = blx__read_linearizable(maker->timeout_ms);
+
+	blx__sequence_step(sequence, blx_get_async(sequence->client, path, &opts, cb, maker,
+					     &sequence->next, &sequence->error));
+}
+
+/* The token of a client is trusted if access rules are disabled now. A client that was invited
+ * under access rules stays bound by them. */
+static void maker_on_rules(
+	int code, const blx_error *error, blx_value *value, const blx_read_info *info, void *data)
+{
+	struct maker *maker = data;
+	uint64_t enabled = blx__setting_default(BLX__SETTING_ACL_ENABLED);
+
+	(void)info;
+	if (code == 0) {
+		(void)blx__setting_read(BLX__SETTING_ACL_ENABLED, blx_value_data(value),
+			blx_value_len(value), &enabled);
+	}
+	maker->is_trusted = enabled == 0;
+	if (!blx__sequence_stops(
+		    &maker->sequence, code == BLX_ENOENT || code == BLX_ENOVALUE ? NULL : error)) {
+		record_put(maker);
+	}
+}
+
+static void maker_ask_status(struct blx__sequence *sequence);
+
+static void maker_on_confirmed(
+	int code, const blx_error *error, blx_value *value, const blx_read_info *info, void *data)
+{
+	struct maker *maker = data;
+	bool has_failed = code == BLX_ECANCELED || blx_err_is_temporary(code);
+
+	(void)value;
+	(void)info;
+	maker->is_confirmed = true;
+	if (!blx__sequence_stops(&maker->sequence, has_failed ? error : NULL)) {
+		maker_ask_status(&maker->sequence);
+	}
+}
+
+static void maker_take_status(struct maker *maker, const json_t *status)
+{
+	blx_error *error = &maker->sequence.error;
+	int rv = hosts_take(status, &maker->invite, error);
+
+	maker->time_ms = time_of(status);
+	if (rv == 0 && blx__invite_text(&maker->invite, maker->text) != 0) {
 		rv = blx__error_set(error, BLX_ENOMEM, "make a token: out of memory");
 	}
-	if (rv == 0) {
-		rv = record_fill(record, opts, blx__pin_text(&public, key), time_ms, error);
+	if (rv != 0) {
+		blx__sequence_end(&maker->sequence, error);
+	} else if (maker->invite.role == BLX_TOKEN_CLIENT) {
+		maker_read(maker, "/:config/acl.enabled", maker_on_rules);
+	} else {
+		record_put(maker);
 	}
-	if (rv == 0) {
-		rv = trust_fill(client, opts, record, error);
+}
+
+/* A member that has just started reports its own clock as the cluster's time, until it has heard a
+ * voter. A member that lags may still list the name after its removal. A linearizable read waits
+ * for both, also if it finds nothing. */
+static void maker_on_status(int code, const blx_error *error, const char *json, void *data)
+{
+	struct maker *maker = data;
+	json_t *status;
+
+	(void)code;
+	if (blx__sequence_stops(&maker->sequence, error)) {
+		return;
 	}
-	if (rv == 0) {
-		write.timeout_ms = opts->timeout_ms;
-		rv = blx_record_cas(client, opts->name, NULL, record, &write, error);
+	status = blx__json_loads(json, 0);
+	if (!maker->is_confirmed && (json_is_false(json_object_get(status, "caught_up")) ||
+					    has_member(status, maker->invite.name))) {
+		maker_read(maker, "/:tokens", maker_on_confirmed);
+	} else {
+		maker_take_status(maker, status);
 	}
-	blx_record_free(record);
-	return rv == BLX_ECONFLICT
-		       ? blx__error_set(error, BLX_EEXIST,
-				 "make a token: %s already has one; remove that token first",
-				 opts->name)
-		       : rv;
+	json_decref(status);
+}
+
+static void maker_ask_status(struct blx__sequence *sequence)
+{
+	struct maker *maker = maker_of(sequence);
+
+	blx__sequence_step(
+		sequence, blx_status_async(sequence->client, maker->timeout_ms, maker_on_status,
+				  maker, &sequence->next, &sequence->error));
+}
+
+static void maker_end(struct blx__sequence *sequence)
+{
+	const struct maker *maker = maker_of(sequence);
+	int code = sequence->error.code;
+
+	if (maker->cb != NULL) {
+		maker->cb(code, &sequence->error, code == 0 ? maker->text : NULL, maker->data);
+	}
+}
+
+static void maker_destroy(struct blx__sequence *sequence)
+{
+	struct maker *maker = maker_of(sequence);
+
+	blx__wipe(maker, sizeof *maker);
+	blx__free(maker);
 }
 
 /* ---- public ------------------------------------------------------------------------------ */
@@ -244,43 +339,80 @@ static int opts_check(blx_token_opts *opts, blx_error *error)
 	return 0;
 }
 
-int blx_token_create(
-	blx_client *client, const blx_token_opts *user_opts, char **ret_token, blx_error *error)
+/* has_output: the caller has given a place or a callback for the token. */
+static int maker_create(blx_client *client, const blx_token_opts *user_opts, bool has_output,
+	struct maker **ret_maker, blx_error *error)
 {
-	BLX__ENTER_WRITE(error);
-
-	struct blx__invite invite = {.hosts_count = 0};
-	char text[BLX__INVITE_TEXT_SIZE];
+	static const struct blx__sequence_ops ops = {.begin = maker_ask_status,
+		.end = maker_end,
+		.destroy = maker_destroy,
+		.is_write = true};
+	struct maker *maker;
 	blx_token_opts opts;
-	int64_t time_ms = 0;
-	int rv;
 
 	if (BLX__WRITE_OPTS(&opts, user_opts, BLX_TOKEN_OPTS_INIT, error) != 0) {
 		return BLX_EINVAL;
 	}
-	if (client == NULL || ret_token == NULL) {
-		return blx__error_set(
-			error, BLX_EINVAL, "make a token: client and ret_token must not be NULL");
+	if (client == NULL || !has_output) {
+		(void)blx__error_set(error, BLX_EINVAL,
+			"make a token: client, and ret_token or cb, must not be NULL");
+		return BLX_EINVAL;
 	}
-	rv = opts_check(&opts, error);
+	if (opts_check(&opts, error) != 0) {
+		return BLX_EINVAL;
+	}
+	maker = blx__calloc(1, sizeof *maker);
+	if (maker == NULL) {
+		(void)blx__error_set(error, BLX_ENOMEM, "make a token: out of memory");
+		return BLX_ENOMEM;
+	}
+	blx__sequence_init(&maker->sequence, client, &ops);
+	(void)snprintf(maker->invite.name, sizeof maker->invite.name, "%s", opts.name);
+	maker->invite.role = (uint8_t)opts.role;
+	blx__random_bytes(maker->invite.seed, sizeof maker->invite.seed);
+	maker->ttl_ms = opts.ttl_ms;
+	maker->timeout_ms = opts.timeout_ms;
+	*ret_maker = maker;
+	return 0;
+}
+
+int blx_token_create_async(blx_client *client, const blx_token_opts *opts, blx_token_cb cb,
+	void *data, blx_op **ret_op, blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+
+	struct maker *maker;
+	int rv = maker_create(client, opts, cb != NULL, &maker, error);
+
 	if (rv != 0) {
 		return rv;
 	}
-	(void)snprintf(invite.name, sizeof invite.name, "%s", opts.name);
-	invite.role = (uint8_t)opts.role;
-	blx__random_bytes(invite.seed, sizeof invite.seed);
-	rv = hosts_take(client, opts.timeout_ms, &invite, &time_ms, error);
-	if (rv == 0 && blx__invite_text(&invite, text) != 0) {
-		rv = blx__error_set(error, BLX_ENOMEM, "make a token: out of memory");
+	maker->cb = cb;
+	maker->data = data;
+	rv = blx__sequence_start(&maker->sequence, 0, ret_op, error);
+	blx__op_unref(&maker->sequence.op);
+	return rv;
+}
+
+int blx_token_create(
+	blx_client *client, const blx_token_opts *opts, char **ret_token, blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+
+	struct maker *maker;
+	int rv = maker_create(client, opts, ret_token != NULL, &maker, error);
+
+	if (rv != 0) {
+		return rv;
 	}
+	rv = blx__sequence_run(&maker->sequence, maker->timeout_ms, error);
 	if (rv == 0) {
-		rv = record_put(client, &opts, &invite, time_ms, error);
+		*ret_token = blx__strdup(maker->text);
 	}
-	if (rv == 0) {
-		*ret_token = blx__strdup(text);
-		rv = *ret_token != NULL ? 0 : BLX_ENOMEM;
+	if (rv == 0 && *ret_token == NULL) {
+		rv = blx__error_set_write(error, BLX_ENOMEM, BLX_OUTCOME_UNKNOWN,
+			"make a token: out of memory; remove the token, and make it again");
 	}
-	blx__wipe(text, sizeof text);
-	blx__wipe(&invite, sizeof invite);
+	blx__op_unref(&maker->sequence.op);
 	return rv;
 }

@@ -142,6 +142,7 @@ TEXTS_OF = {
     ("blx_member_remove", "name"): "nobody", ("blx_member_demote", "name"): "nobody",
     ("blx_member_force_remove", "name"): "nobody", ("blx_member_force_demote", "name"): "nobody",
     ("blx_member_promote", "name"): "nobody", ("blx_leader_transfer", "name"): "nobody",
+    ("blx_member_change_async", "name"): "nobody",
     ("blx_member_set_address", "name"): "nobody", ("blx_shard_add", "prefix"): "/sharded",
     ("blx_config_set", "name"): "drain.parallel", ("blx_config_set", "value"): "2",
     ("blx_host_drain", "node"): "nobody", ("blx_host_undrain", "node"): "nobody",
@@ -168,6 +169,7 @@ CALLBACKS = {
     "blx_serve_cb": "on_call", "blx_list_cb": "on_list", "blx_sql_cb": "on_sql",
     "blx_async_fn": "on_run", "blx_async_cb": "on_ran",
     "blx_json_cb": "on_json", "blx_call_cb": "on_answer", "blx_lease_cb": "on_write",
+    "blx_token_cb": "on_json",
 }
 
 
@@ -286,6 +288,8 @@ class Call:
         if kind == "size_t":
             return "2" if self.name == "blx_record_create" else (
                 "1" if "len" in param or param == "count" else "0")
+        if param == "change":
+            return "BLX_MEMBER_SET_ADDRESS"
         if kind in ("uint32_t", "uint64_t", "int64_t", "int"):
             return "0" if kind == "int" else "1"
         if kind == "const blx_member *":
