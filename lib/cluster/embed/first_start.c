@@ -49,7 +49,8 @@ static int join(const blx_node_opts *opts, blx_error *error)
 	blx_join_opts join_opts = {.size = sizeof join_opts,
 		.data_dir = opts->data_dir,
 		.token = opts->token,
-		.address = opts->address};
+		.address = opts->address,
+		.timeout_ms = opts->join_timeout_ms};
 	struct blx__caller caller;
 	int rv = blx__address_valid(opts->address) ? blx__lookout_listen(opts, 0, &caller, error)
 						   : 0;

@@ -178,6 +178,20 @@ Test(first_start, takes_the_same_options_as_later_starts, .init = begin, .fini =
 	blx_free(token);
 }
 
+Test(first_start, a_join_has_the_timeout_of_the_options, .init = begin, .fini = end)
+{
+	char *token = bootstrap_and_invite(BLX_TOKEN_VOTER);
+
+	stop(&a);
+	a.opts.flags |= BLX_NODE_HOST_LOOP; /* it listens, and never answers */
+	OK(create(&a));
+	OK(blx_node_start(a.node, &error));
+	b.opts.join_timeout_ms = 123;
+	cr_assert_eq(create(&b), BLX_ETIMEOUT, "%s", error.message);
+	cr_assert_not_null(strstr(error.message, "123 ms"), "%s", error.message);
+	blx_free(token);
+}
+
 static int join_as(const struct member *member, const char *name, const char *token)
 {
 	char address[128];
