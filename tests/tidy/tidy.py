@@ -50,7 +50,7 @@ OF_A_HOST = ("lib/workload/host/", "lib/vm/host/")
 HOST_NAME = re.compile(r"agent(?:->|\.)node\b|\bhost\.name\b|\bblx__group_own_name\b|"
                        r"->(?:owner|seen_node|receiver|data_accepted|data_nodes)\b")
 # The supervisor ends a process that it has forked.
-MAY_ABORT = {"lib/core/base/assert.c", "lib/ops/command/supervisor.c"}
+MAY_ABORT = {"lib/core/base/abort.c", "lib/ops/command/supervisor.c"}
 # To the stream that their caller passes.
 MAY_PRINT = {"lib/ops/blackbox/timeline_draw.c", "lib/sim/world/world.c"}
 

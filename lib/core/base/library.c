@@ -2,7 +2,8 @@
 #include <blixard/client.h>
 #include <blixard/library.h>
 
-#include "core/base/log.h"
+#include "core/base/abort.h"
+#include "core/base/log_event.h"
 #include "core/base/mem.h"
 
 #include <stddef.h>
@@ -22,8 +23,15 @@ void blx_free(void *data)
 	blx__free(data);
 }
 
+static void log_abort(const char *message)
+{
+	blx__log_event(BLX__LOGGED(ABORT, NULL),
+		"a bug in libblixard " BLX_VERSION_STRING " aborts the process: %s", message);
+}
+
 void blx_log_set(int level_max, blx_log_cb cb, void *data)
 {
+	blx__abort_set_logger(log_abort);
 	blx__log_set(cb, level_max, data);
 }
 

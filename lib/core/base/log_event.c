@@ -52,6 +52,8 @@ static const struct kind {
 	[BLX__LOGGED_SURGE] = {"surge", BLX__LOG_INFO, "node", "b37ffe94e9934fb887de499e04b3a70e"},
 	[BLX__LOGGED_TRACE] = {"trace", BLX__LOG_INFO, "write", "105c8dd9a8584cb7837ed59b9f1257c2"},
 	[BLX__LOGGED_STEP] = {"step", BLX__LOG_DEBUG, "write", "171ea05906334797b5633449e4897d2f"},
+	[BLX__LOGGED_ABORT] = {"abort", BLX__LOG_ERROR, "library",
+		"0a9669b385644efebadc7e89f0575b79"},
 };
 
 struct fields {

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_base = static_library('blx-base',
   files(
-    'array.c', 'assert.c', 'base64.c', 'buf.c', 'c_locale.c', 'cluster_id.c', 'codec.c', 'crc32c.c',
+    'abort.c', 'array.c', 'assert.c', 'base64.c', 'buf.c', 'c_locale.c', 'cluster_id.c', 'codec.c', 'crc32c.c',
     'error.c', 'ext.c', 'format.c', 'fresh.c', 'hash.c', 'heap.c', 'library.c', 'log.c',
     'log_event.c', 'margin.c', 'mem.c', 'metric.c', 'mutex.c', 'opts.c', 'pin.c', 'pool.c', 'rng.c',
     'rwlock.c', 'shorten.c', 'subject.c', 'table.c',

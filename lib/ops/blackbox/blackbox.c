@@ -25,7 +25,7 @@ struct blx_blackbox {
 	pthread_t thread;
 	bool is_stopped;
 
-	pthread_mutex_t lock; /* for the rest; never held while the disk is used */
+	pthread_mutex_t lock; /* for the rest; only a flush uses the disk with it */
 	pthread_cond_t changed;
 	bool is_closing;
 	uint64_t last;    /* number of the latest event */
@@ -145,6 +145,28 @@ static void *write_all(void *data)
 		}
 	}
 	return NULL;
+}
+
+void blx__blackbox_flush(blx_blackbox *box)
+{
+	int fd = box->fd >= 0 ? box->fd : open(box->path, O_WRONLY | OPEN_FLAGS);
+	uint64_t number;
+
+	(void)pthread_mutex_lock(&box->lock);
+	/* The thread may not have written the slot that it has taken last. */
+	for (number = box->written > 0 ? box->written : 1; fd >= 0 && number <= box->last;
+		number++) {
+		size_t place = place_of(number);
+
+		if (pwrite(fd, box->slots[place], BLACKBOX_SLOT_SIZE,
+			    (off_t)place * BLACKBOX_SLOT_SIZE) < 0) {
+			break;
+		}
+	}
+	(void)pthread_mutex_unlock(&box->lock);
+	if (fd >= 0 && fd != box->fd) {
+		(void)close(fd);
+	}
 }
 
 int blx__blackbox_keep(blx_blackbox *box)

@@ -28,6 +28,10 @@ int blx__blackbox_keep(blx_blackbox *box);
 void blx__blackbox_add(blx_blackbox *box, int level, const char *message,
 	const blx_log_field *fields, size_t count);
 
+/* Writes what the thread has not written yet, and waits for that. For a process that is about to
+ * abort. Before blx__blackbox_keep(), it writes only a file that exists. Any thread. */
+void blx__blackbox_flush(blx_blackbox *box);
+
 /* Returns the lines of the latest slots, oldest first; NULL: out of memory. Free it. Any thread. */
 char *blx__blackbox_lines(blx_blackbox *box, size_t count);
 

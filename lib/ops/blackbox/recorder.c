@@ -7,17 +7,23 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Any client can cause these in numbers, and so push all other events out. */
-static bool is_noise(const char *component, const blx_log_field *fields, size_t count)
+/* Returns the kind of a message with fields. NULL: it has none. */
+static const char *event_of(const blx_log_field *fields, size_t count)
 {
 	size_t i;
 
 	for (i = 0; i < count; i++) {
 		if (strcmp(fields[i].name, "BLX_EVENT") == 0) {
-			return strcmp(fields[i].value, "refusal") == 0;
+			return fields[i].value;
 		}
 	}
-	return strcmp(component, "lease") == 0;
+	return NULL;
+}
+
+/* Any client can cause these in numbers, and so push all other events out. */
+static bool is_noise(const char *component, const char *event)
+{
+	return event != NULL ? strcmp(event, "refusal") == 0 : strcmp(component, "lease") == 0;
 }
 
 int blx_blackbox_open(const char *data_dir, blx_blackbox **ret_box, blx_error *error)
@@ -36,9 +42,15 @@ int blx_blackbox_open(const char *data_dir, blx_blackbox **ret_box, blx_error *e
 void blx_blackbox_add(blx_blackbox *box, int level, const char *component, const char *message,
 	const blx_log_field *fields, size_t count)
 {
-	if (box != NULL && component != NULL && message != NULL && level <= BLX_LOG_INFO &&
-		!is_noise(component, fields, count)) {
-		blx__blackbox_add(box, level, message, fields, count);
+	const char *event = event_of(fields, count);
+
+	if (box == NULL || component == NULL || message == NULL || level > BLX_LOG_INFO ||
+		is_noise(component, event)) {
+		return;
+	}
+	blx__blackbox_add(box, level, message, fields, count);
+	if (event != NULL && strcmp(event, "abort") == 0) {
+		blx__blackbox_flush(box);
 	}
 }
 

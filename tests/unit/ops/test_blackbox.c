@@ -3,13 +3,17 @@
 #include "ops/doctor/survey.h"
 #include "ops/blackbox/timeline.h"
 
+#include "core/base/assert.h"
 #include "support/test.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 static char dir[] = "/tmp/blixard-box.XXXXXX";
@@ -118,4 +122,72 @@ Test(blackbox, a_link_is_not_followed, .init = begin, .fini = end)
 	cr_assert_eq(errnum, ELOOP);
 	cr_assert_eq(blx__blackbox_keep(box), ELOOP);
 	blx_blackbox_free(box);
+}
+
+/* ---- a broken invariant ---- */
+
+static void ignore_plain(int level, const char *component, const char *message, void *box)
+{
+}
+
+static void add_to_box(int level, const char *component, const char *message,
+	const blx_log_field *fields, size_t count, void *box)
+{
+	blx_blackbox_add(box, level, component, message, fields, count);
+}
+
+static void fail_again(int level, const char *component, const char *message,
+	const blx_log_field *fields, size_t count, void *box)
+{
+	IMPOSSIBLE("the callback fails too");
+}
+
+static void never_return(int level, const char *component, const char *message,
+	const blx_log_field *fields, size_t count, void *box)
+{
+	for (;;) {
+		(void)pause();
+	}
+}
+
+/* As on a thread of the library, all signals are blocked. */
+static void break_invariant(blx_log_fields_cb cb)
+{
+	pid_t child = fork();
+	int status = 0;
+
+	if (child == 0) {
+		blx_blackbox *box = NULL;
+		sigset_t all;
+
+		(void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
+		(void)signal(SIGABRT, SIG_DFL);
+		(void)sigfillset(&all);
+		(void)sigprocmask(SIG_SETMASK, &all, NULL);
+		(void)blx_blackbox_open(dir, &box, NULL);
+		blx_log_set(BLX_LOG_ERROR, ignore_plain, box);
+		blx_log_fields_set(cb);
+		INVARIANT(child != 0);
+	}
+	cr_assert_eq(waitpid(child, &status, 0), child);
+	cr_assert(WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT, "%d", status);
+}
+
+Test(blackbox, has_a_broken_invariant_although_no_thread_writes_it, .init = begin, .fini = end)
+{
+	char *text;
+
+	record(1, "an earlier run");
+	break_invariant(add_to_box);
+	text = json_dumps(latest(1), 0);
+	cr_assert_not_null(strstr(text, "invariant failed: child != 0"), "%s", text);
+	cr_assert_not_null(strstr(text, "\"abort\""), "%s", text);
+	free(text);
+}
+
+Test(blackbox, a_callback_that_fails_or_hangs_does_not_prevent_the_abort, .init = begin,
+	.fini = end)
+{
+	break_invariant(fail_again);
+	break_invariant(never_return);
 }
