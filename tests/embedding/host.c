@@ -218,6 +218,7 @@ int main(int argc, char **argv)
 	const struct host_case *one = argc == 2 ? find_case(argv[1]) : NULL;
 	char dir[] = "/tmp/blx-embedding-XXXXXX";
 	bool is_passed;
+	siginfo_t end;
 	pid_t pid;
 
 	CHECK(one != NULL);
@@ -231,7 +232,9 @@ int main(int argc, char **argv)
 		one->run();
 		exit(0);
 	}
+	OK(waitid(P_PID, (id_t)pid, &end, WEXITED | WNOWAIT));
 	is_passed = has_succeeded(pid);
 	OK(nftw(dir, remove_entry, 16, FTW_DEPTH | FTW_PHYS));
-	return is_passed ? 0 : 1;
+	return end.si_code == CLD_EXITED && end.si_status == EXIT_SKIPPED ? EXIT_SKIPPED
+									  : !is_passed;
 }

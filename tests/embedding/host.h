@@ -8,6 +8,9 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
+/* The exit status of a case that cannot run here. */
+#define EXIT_SKIPPED 77
+
 struct host_case {
 	const char *name;
 	void (*run)(void);

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <poll.h>
@@ -12,6 +13,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -232,6 +234,84 @@ static void a_file_system_without_a_size_is_not_full(void)
 	check_filled("d");
 }
 
+/* ---- daemons that drop root ---- */
+
+#define NOBODY 65534
+
+static int give_away(const char *path, const struct stat *info, int kind, struct FTW *walk)
+{
+	return lchown(path, NOBODY, NOBODY);
+}
+
+static void create_as_root(blx_node **ret_node)
+{
+	blx_node_opts opts = small_opts("d");
+
+	if (geteuid() != 0 || chown(".", NOBODY, NOBODY) != 0) {
+		puts("SKIPPED: needs root");
+		exit(EXIT_SKIPPED);
+	}
+	bootstrap_one();
+	OK(blx_node_create(&opts, ret_node, &last_error));
+}
+
+static void check_names_root(int code, int expected)
+{
+	CHECK(code == expected && strstr(last_error.message, "has dropped root") != NULL);
+}
+
+static void the_first_write_after_dropping_root_says_why_it_fails(void)
+{
+	blx_node *node;
+
+	create_as_root(&node);
+	OK(blx_node_start(node, &last_error));
+	OK(blx_node_ready_wait(node, 60000, &last_error));
+	OK(setuid(NOBODY));
+	check_names_root(blx_put(blx_node_client(node), "/a", "", 0, NULL, NULL, &last_error),
+		BLX_EUNAVAILABLE);
+	check_names_root(blx_node_failure(node, &last_error), BLX_EPERM);
+	blx_node_free(node);
+}
+
+static void an_idle_member_notices_the_drop_of_root(void)
+{
+	blx_node *node;
+
+	create_as_root(&node);
+	OK(blx_node_start(node, &last_error));
+	OK(blx_node_ready_wait(node, 60000, &last_error));
+	OK(setuid(NOBODY));
+	while (blx_node_failure(node, &last_error) == 0) {
+		usleep(10000); /* between two polls */
+	}
+	check_names_root(last_error.code, BLX_EPERM);
+	blx_node_free(node);
+}
+
+static void a_start_after_dropping_root_is_refused(void)
+{
+	blx_node *node;
+
+	create_as_root(&node);
+	OK(setuid(NOBODY));
+	check_names_root(blx_node_start(node, &last_error), BLX_EPERM);
+	blx_node_free(node);
+}
+
+static void a_member_continues_as_the_user_that_has_its_files(void)
+{
+	blx_node *node;
+
+	create_as_root(&node);
+	OK(nftw("d", give_away, 16, FTW_PHYS));
+	OK(setuid(NOBODY));
+	OK(blx_node_start(node, &last_error));
+	fill(node);
+	blx_node_free(node);
+	check_filled("d");
+}
+
 const struct host_case process_cases[] = {
 	{"closed-stdio", output_to_closed_descriptors_reaches_no_file_or_socket},
 	{"chdir", relative_paths_survive_chdir},
@@ -241,5 +321,9 @@ const struct host_case process_cases[] = {
 	{"few-descriptors", too_few_descriptors_for_a_loop_are_an_error},
 	{"no-random", a_sandbox_without_random_numbers_is_refused},
 	{"ramfs", a_file_system_without_a_size_is_not_full},
+	{"drop-root", the_first_write_after_dropping_root_says_why_it_fails},
+	{"drop-root-idle", an_idle_member_notices_the_drop_of_root},
+	{"drop-root-early", a_start_after_dropping_root_is_refused},
+	{"drop-root-chown", a_member_continues_as_the_user_that_has_its_files},
 	{NULL, NULL},
 };

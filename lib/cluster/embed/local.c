@@ -21,6 +21,7 @@ struct local {
 	struct blx__node *node; /* borrowed */
 	bool (*on_loop)(void *data);
 	void *data;
+	struct blx__root_drop *root_drop;
 	struct blx__subject subject; /* the program that runs the member */
 };
 
@@ -33,8 +34,14 @@ static struct blx__node *node_of(blx_client *client)
 
 static int local_submit(blx_client *client, struct blx__request *request, blx_error *error)
 {
-	request->subject = blx__container_of(client, struct local, client)->subject;
-	return blx__request_offer(blx__node_desk(node_of(client)), request, error);
+	struct local *local = blx__container_of(client, struct local, client);
+
+	/* For the host's loop, blx_node_process() does this, with fewer system calls. */
+	if (local->root_drop != NULL && !local->on_loop(local->data)) {
+		blx__root_drop_poll(local->root_drop);
+	}
+	request->subject = local->subject;
+	return blx__request_offer(blx__node_desk(local->node), request, error);
 }
 
 static bool local_withdraw(blx_client *client, struct blx__request *request)
@@ -260,6 +267,7 @@ int blx__client_local_create(
 	local->node = opts->node;
 	local->on_loop = opts->on_loop;
 	local->data = opts->data;
+	local->root_drop = opts->root_drop;
 	local->subject = (struct blx__subject){.kind = BLX__SUBJECT_USER,
 		.is_admin = true,
 		.uid = geteuid(),

@@ -4,6 +4,7 @@
 #define BLX_EMBED_LOCAL_H
 
 #include "client/handle/client.h"
+#include "cluster/embed/root_drop.h"
 #include "cluster/member/node.h"
 
 #include <stdbool.h>
@@ -15,7 +16,8 @@ struct blx__local_opts {
 	struct blx__node *node;
 	bool (*on_loop)(void *data);
 	void *data;
-	uint32_t writes_max; /* of blx_node_opts */
+	struct blx__root_drop *root_drop; /* borrowed; may be NULL */
+	uint32_t writes_max;              /* of blx_node_opts */
 };
 int blx__client_local_create(
 	const struct blx__local_opts *opts, blx_client **ret_client, blx_error *error);

@@ -126,8 +126,10 @@ static int open_client(const blx_node_opts *opts, blx_node *node, blx_error *err
 	struct blx__local_opts inner = {.node = node->node,
 		.on_loop = blx__api_node_on_loop,
 		.data = node,
+		.root_drop = &node->root_drop,
 		.writes_max = opts->writes_max};
 
+	blx__root_drop_init(&node->root_drop, node->node, node->env);
 	return blx__client_local_create(&inner, &node->client, error);
 }
 

@@ -10,6 +10,7 @@
 #define BLX_EMBED_NODE_H
 
 #include "client/handle/client.h"
+#include "cluster/embed/root_drop.h"
 #include "cluster/member/node.h"
 #include "core/os/tls/tls.h"
 
@@ -35,6 +36,7 @@ struct blx_node {
 	struct blx__node *node; /* owned */
 	blx_client *client;     /* owned */
 	bool host_loop;
+	struct blx__root_drop root_drop;
 	/* value of blx__forks() at creation; if it has changed, the node is unusable */
 	unsigned forks;
 

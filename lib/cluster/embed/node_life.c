@@ -126,8 +126,9 @@ static int thread_start(blx_node *node, blx_error *error)
 /* Call with the lock held. */
 static int start(blx_node *node, blx_error *error)
 {
-	int rv = blx__node_begin(node->node, error);
+	int rv = blx__root_drop_start(&node->root_drop, error);
 
+	rv = rv != 0 ? rv : blx__node_begin(node->node, error);
 	if (rv == 0 && node->host_loop) {
 		loop_is_mine(node); /* until another thread calls blx_node_process() */
 	} else if (rv == 0) {
@@ -135,6 +136,9 @@ static int start(blx_node *node, blx_error *error)
 		if (rv != 0) {
 			blx__desk_close(blx__node_desk(node->node));
 		}
+	}
+	if (rv != 0) {
+		blx__root_drop_stop(&node->root_drop);
 	}
 	blx__uv_env_spare_fds(node->env, rv == 0);
 	node->phase = rv == 0 ? BLX__PHASE_RUNNING : BLX__PHASE_BROKEN;
@@ -239,6 +243,7 @@ int blx_node_process(blx_node *node)
 	if (node->phase < BLX__PHASE_STOPPED && loop_take(node, NULL)) {
 		(void)pthread_mutex_unlock(&node->lock);
 		loop_is_mine(node);
+		blx__root_drop_poll(&node->root_drop);
 		blx__uv_env_process(node->env);
 		(void)pthread_mutex_lock(&node->lock);
 		loop_give(node);
@@ -303,6 +308,7 @@ static void shut(void *data)
 	uint64_t tasks_ms = (uint64_t)node->stop_timeout_ms + STOP_GRACE_MS / 2;
 
 	close_tasks(node);
+	blx__root_drop_stop(&node->root_drop);
 	node->tasks_until_ns = blx__mono_ns(node->env) + tasks_ms * BLX__NS_PER_MS;
 	blx__timer_init(&node->tasks_timer, on_tasks_timer, node);
 	blx__node_shut(node->node, node->stop_timeout_ms, on_shut, node);
