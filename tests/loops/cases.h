@@ -8,5 +8,7 @@ void case_refusals(const char *dir);
 void case_latency(const char *dir);
 void case_cycles(const char *dir);
 void case_flight(const char *dir);
+void case_leases(const char *dir);
+void case_lease_cost(const char *dir);
 
 #endif

@@ -11,7 +11,8 @@ int main(int argc, char **argv)
 		const char *name;
 		void (*run)(const char *dir);
 	} cases[] = {{"five", case_five}, {"refusals", case_refusals}, {"latency", case_latency},
-		{"cycles", case_cycles}, {"flight", case_flight}};
+		{"cycles", case_cycles}, {"flight", case_flight}, {"leases", case_leases},
+		{"lease-cost", case_lease_cost}};
 
 	for (size_t i = 0; argc == 3 && i < sizeof cases / sizeof cases[0]; i++) {
 		if (strcmp(argv[1], cases[i].name) == 0) {
@@ -19,6 +20,7 @@ int main(int argc, char **argv)
 			return 0;
 		}
 	}
-	fprintf(stderr, "usage: test-loops five|refusals|latency|cycles|flight DIR\n");
+	fprintf(stderr,
+		"usage: test-loops five|refusals|latency|cycles|flight|leases|lease-cost DIR\n");
 	return 2;
 }
