@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "systemd/units/presence.h"
 
+#include "core/os/fd.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -17,6 +20,23 @@
 #define SCRIPT_LINE_MAX 255
 
 /* ---- mounts --------------------------------------------------------------------- */
+
+char *blx__presence_read_mounts(void)
+{
+	BLX__RESERVE_STDIO;
+	FILE *file = fopen("/proc/self/mountinfo", "re");
+	char *text = NULL;
+	size_t size = 0;
+
+	if (file != NULL && (getdelim(&text, &size, '\0', file) <= 0 || ferror(file))) {
+		free(text);
+		text = NULL;
+	}
+	if (file != NULL) {
+		(void)fclose(file);
+	}
+	return text;
+}
 
 static bool is_remote(const char *type)
 {

@@ -14,6 +14,9 @@ enum blx__presence {
 	BLX__NO_INTERPRETER  /* of a script: the program after its "#!" cannot be run */
 };
 
+/* Returns the content of /proc/self/mountinfo, for free(). NULL: it cannot be read. */
+char *blx__presence_read_mounts(void);
+
 /*
  * mounts is the content of /proc/self/mountinfo. The answer is unknown for a path that leads to a
  * file system that this process must not touch: one that can hang or would be mounted on demand, or

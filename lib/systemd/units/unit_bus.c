@@ -15,6 +15,7 @@
 #include "systemd/units/unit_account.h"
 #include "systemd/units/unit_ends.h"
 #include "systemd/units/unit_needs.h"
+#include "systemd/units/unit_upgrades.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -367,6 +368,7 @@ static void op_close(struct blx__units *units, void (*cb)(void *data), void *dat
 		blx__unit_manager_free(manager);
 	}
 	blx__unit_needs_close(bus);
+	blx__unit_upgrades_close(bus);
 	blx__timer_init(&bus->closed, on_closed_timer, bus);
 	(void)blx__timer_start_ms(bus->env, &bus->closed, 0);
 }

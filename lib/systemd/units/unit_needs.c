@@ -3,9 +3,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "core/os/fd.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -56,28 +54,10 @@ static void needs_free(struct blx__unit_needs *needs)
 
 /* ---- rounds --------------------------------------------------------------------- */
 
-/* Free the result with free(). NULL: it cannot be read. */
-static char *read_mounts(void)
-{
-	BLX__RESERVE_STDIO;
-	FILE *file = fopen("/proc/self/mountinfo", "re");
-	char *text = NULL;
-	size_t size = 0;
-
-	if (file != NULL && (getdelim(&text, &size, '\0', file) <= 0 || ferror(file))) {
-		free(text);
-		text = NULL;
-	}
-	if (file != NULL) {
-		(void)fclose(file);
-	}
-	return text;
-}
-
 static void round_run(struct blx__work *work)
 {
 	const struct blx__unit_needs *needs = work->data;
-	char *mounts = read_mounts();
+	char *mounts = blx__presence_read_mounts();
 
 	for (size_t i = 0; i < needs->count; i++) {
 		struct blx__unit_need *need = needs->round[i];

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "systemd/units/unit_processes.h"
 
+#include "core/os/fd.h"
 #include "core/os/text_file.h"
+#include "systemd/units/presence.h"
 
 #include <dirent.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* The loop thread reads these files, so their number is limited. */
+/* The loop thread reads most of these files, so their number is limited. */
 #define PROCESSES_MAX 16
 #define THREADS_MAX   16
 
@@ -107,4 +110,89 @@ bool blx__unit_has_escaped(const char *unit, uint32_t main_pid)
 		family_add_children(&family, family.pids[i]);
 	}
 	return false;
+}
+
+/* ---- replaced files --------------------------------------------------------------- */
+
+#define DELETED " (deleted)\n"
+
+/* proc(5): the second field of a line of "maps" has the permissions, and the sixth is the path.
+ * Returns that path within line, if its file is deleted and has code. Otherwise NULL. */
+static char *deleted_code_of(char *line)
+{
+	const char *permissions = strchr(line, ' ');
+	char *path = strchr(line, '/');
+	size_t len = path != NULL ? strlen(path) : 0;
+
+	if (len <= strlen(DELETED) || strcmp(path + len - strlen(DELETED), DELETED) != 0 ||
+		permissions == NULL || permissions[3] != 'x') {
+		return NULL;
+	}
+	path[len - strlen(DELETED)] = '\0';
+	return path;
+}
+
+/* Programs also run code from memfds and from temporary files that they have deleted. Those have no
+ * successor. A package may remove a library, and install the next version under another name. */
+static bool is_replaced(const char *path, const char *mounts)
+{
+	enum blx__presence presence;
+
+	if (blx__path_is_packaged(path) || strncmp(path, "/lib/", strlen("/lib/")) == 0) {
+		return true;
+	}
+	if (strncmp(path, "/dev/", strlen("/dev/")) == 0) {
+		return false;
+	}
+	presence = blx__program_presence(path, mounts);
+	return presence != BLX__MISSING && presence != BLX__PRESENCE_UNKNOWN;
+}
+
+/* A report takes only UTF-8. The end of a long path says more than its beginning. */
+static void path_shorten(const char *path, char ret_path[BLX__REPLACED_SIZE])
+{
+	size_t len = strlen(path);
+	bool fits = len < BLX__REPLACED_SIZE;
+
+	(void)snprintf(ret_path, BLX__REPLACED_SIZE, "%s%s", fits ? "" : "...",
+		fits ? path : path + len - (BLX__REPLACED_SIZE - sizeof "..."));
+	for (char *at = ret_path; *at != '\0'; at++) {
+		if (*at < ' ' || *at > '~') {
+			*at = '?';
+		}
+	}
+}
+
+static void process_find_replaced(
+	uint32_t pid, const char *mounts, char ret_path[BLX__REPLACED_SIZE])
+{
+	BLX__RESERVE_STDIO;
+	char line[PATH_MAX + 128];
+	FILE *maps;
+
+	(void)snprintf(line, sizeof line, "/proc/%u/maps", (unsigned)pid);
+	maps = fopen(line, "re");
+	if (maps == NULL) {
+		return;
+	}
+	while (ret_path[0] == '\0' && fgets(line, sizeof line, maps) != NULL) {
+		const char *path = deleted_code_of(line);
+
+		if (path != NULL && is_replaced(path, mounts)) {
+			path_shorten(path, ret_path);
+		}
+	}
+	(void)fclose(maps);
+}
+
+void blx__unit_find_replaced(
+	uint32_t main_pid, const char *mounts, char ret_path[BLX__REPLACED_SIZE])
+{
+	struct family family = {.pids = {main_pid}, .count = main_pid != 0};
+
+	memset(ret_path, 0, BLX__REPLACED_SIZE);
+	for (size_t i = 0; i < family.count && ret_path[0] == '\0'; i++) {
+		process_find_replaced(family.pids[i], mounts, ret_path);
+		family_add_children(&family, family.pids[i]);
+	}
 }

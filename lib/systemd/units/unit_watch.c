@@ -10,6 +10,7 @@
 #include "systemd/units/unit_allow.h"
 #include "systemd/units/unit_ends.h"
 #include "systemd/units/unit_note.h"
+#include "systemd/units/unit_upgrades.h"
 #include "systemd/units/unit_watched.h"
 
 #include <stdio.h>
@@ -79,6 +80,7 @@ static void read_drop(struct blx__watched *watched)
 {
 	blx__list_remove(&watched->turn);
 	blx__unit_may_drop(&watched->may);
+	watched->job_slot = sd_bus_slot_unref(watched->job_slot);
 	blx__unit_gater_reset(&watched->gater);
 	blx__unit_audit_drop(&watched->audit);
 	blx__parts_watch_drop(watched->parts);
@@ -113,6 +115,7 @@ static void take_read(struct blx__watched *watched, const blx_unit_status *statu
 	if (status != NULL) {
 		blx__unit_lacks_follow(&watched->lacks, &read->facts);
 		blx__watched_note_user(watched, status);
+		blx__watched_note_run(watched, status);
 		watched->stays = !read->facts.loaded.is_bound &&
 				 blx__unit_stays(watched->manager, watched->watch->unit);
 	}
@@ -183,6 +186,35 @@ static void heed_refusal(struct blx__watched *watched)
 	}
 }
 
+static int on_job_type(sd_bus_message *m, void *data, sd_bus_error *error)
+{
+	struct blx__watched *watched = data;
+	blx_unit_status *status = &watched->read.status;
+	const char *type = "";
+
+	watched->job_slot = sd_bus_slot_unref(watched->job_slot);
+	if (!sd_bus_message_is_method_error(m, NULL) &&
+		sd_bus_message_enter_container(m, 'a', "(ssssssouso)") > 0 &&
+		sd_bus_message_read(m, "(ssssssouso)", NULL, NULL, NULL, NULL, NULL, NULL, NULL,
+			NULL, &type, NULL) > 0 &&
+		strcmp(type, "restart") == 0) {
+		memset(status->sub, 0, sizeof status->sub);
+		memcpy(status->sub, BLX__SUB_RESTARTS, sizeof BLX__SUB_RESTARTS);
+	}
+	audit_unit(watched, true);
+	return 0;
+}
+
+/* No property of a unit has the type of its job. Returns whether the query is in flight. */
+static bool ask_job_type(struct blx__watched *watched)
+{
+	return watched->watch->is_probe && watched->read.status.job &&
+	       strcmp(watched->watch->unit, BLX__MEMBER_UNIT) == 0 &&
+	       sd_bus_call_method_async(watched->read.bus, &watched->job_slot, BLX__SD_DEST,
+		       BLX__SD_PATH, BLX__SD_MANAGER, "ListUnitsByNames", on_job_type, watched,
+		       "as", 1, BLX__MEMBER_UNIT) >= 0;
+}
+
 static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 {
 	struct blx__watched *watched = read->data;
@@ -191,6 +223,9 @@ static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 		heed_refusal(watched);
 	}
 	read->triggers = NULL; /* freed on return, and the read may be dropped later */
+	if (status != NULL && ask_job_type(watched)) {
+		return;
+	}
 	if (watched->asks && status != NULL) {
 		blx__unit_may_begin(&watched->may, read->bus, watched->path);
 	} else if (status == NULL || watched->parts == NULL ||
@@ -490,6 +525,7 @@ int blx__unit_watch_begin(
 	watch->is_allowed = false;
 	watch->run_user[0] = '\0';
 	watch->run_uid = 0;
+	watch->run = watched->run;
 	blx__timer_init(&watched->retry, on_retry, watched);
 	blx__timer_init(&watched->touched, on_touched, watched);
 	blx__timer_init(&watched->check, on_check, watched);

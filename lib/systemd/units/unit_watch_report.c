@@ -82,6 +82,12 @@ void blx__watched_note_user(struct blx__watched *watched, const blx_unit_status 
 	}
 }
 
+static bool is_same_run(const struct blx__unit_run_facts *a, const struct blx__unit_run_facts *b)
+{
+	return a->is_upgrading == b->is_upgrading && a->invocation == b->invocation &&
+	       strcmp(a->replaced, b->replaced) == 0;
+}
+
 static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
 {
 	struct blx__unit_watch *watch = watched->watch;
@@ -103,7 +109,7 @@ static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
 		memcmp(&watched->status, status, sizeof *status) == 0 &&
 		watch->is_gate_pending == is_pending && watch->stays == watched->stays &&
 		watch->is_gate_volatile == watched->gater.is_volatile &&
-		watch->run_uid == watched->run_uid &&
+		watch->run_uid == watched->run_uid && is_same_run(&watch->run, &watched->run) &&
 		strcmp(watch->run_user, watched->run_user) == 0) {
 		return;
 	}
@@ -115,6 +121,7 @@ static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
 	watch->stays = watched->stays;
 	memcpy(watch->run_user, watched->run_user, sizeof watch->run_user);
 	watch->run_uid = watched->run_uid;
+	watch->run = watched->run;
 	watch->fence_ms =
 		blx__unit_limit_get(watched->manager, watch->unit, &watch->fence_floor_ms);
 	watch->copy_digest = watch->exclusive || watched->manager->owner->holds_nothing
