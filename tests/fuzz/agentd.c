@@ -55,6 +55,7 @@ static bool call_again(struct blx__buf *buf, const void *data, size_t len)
 	FUZZ_ALWAYS(blx__unit_name_ok(call.unit.unit));
 	FUZZ_ALWAYS((call.unit.verb >= BLX_UNIT_START && call.unit.verb <= BLX_UNIT_KILL) ||
 		    (call.unit.verb == BLX__UNIT_PREPARE && call.setup.exclusive) ||
+		    (call.unit.verb == BLX__UNIT_PREPARE_STOP && call.unit.setup != NULL) ||
 		    (call.unit.verb == BLX__UNIT_HALT && call.unit.setup == NULL) ||
 		    (call.unit.verb == BLX__UNIT_TIDY && call.unit.setup == NULL) ||
 		    (call.unit.verb == BLX__UNIT_RELEASE && call.unit.setup == NULL) ||
@@ -118,6 +119,15 @@ static void check_lacking(const uint8_t *data, size_t len)
 	}
 }
 
+static void check_run(const uint8_t *data, size_t len)
+{
+	struct blx__unit_run_facts facts;
+
+	if (blx__agentd_run_decode(data, len, &facts) == 0) {
+		FUZZ_HOLDS(memchr(facts.replaced, '\0', sizeof facts.replaced) != NULL);
+	}
+}
+
 static void run(const uint8_t *data, size_t len)
 {
 	static rewrite_fn *const rewrites[KINDS] = {
@@ -130,6 +140,7 @@ static void run(const uint8_t *data, size_t len)
 		return;
 	}
 	check_lacking(data + 1, len - 1);
+	check_run(data + 1, len - 1);
 	rewrite = rewrites[data[0] % KINDS];
 	blx__buf_init(&once);
 	blx__buf_init(&twice);

@@ -28,6 +28,7 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *peer, void 
 	dial->has_long_commands = (peer->features & BLX__AGENTD_LONG_COMMANDS) != 0;
 	dial->has_binds = (peer->features & BLX__AGENTD_BINDS) != 0;
 	dial->has_copies = (peer->features & BLX__AGENTD_COPIES) != 0;
+	dial->has_stops = (peer->features & BLX__AGENTD_STOPS) != 0;
 	dial->has_users = (peer->features & BLX__AGENTD_USERS) != 0;
 	dial->has_holders = (peer->features & BLX__AGENTD_HOLDERS) != 0;
 	if (!dial->has_gates) {
@@ -90,7 +91,8 @@ static void on_retry(struct blx__timer *timer)
 		.format = BLX__AGENTD_VERSION,
 		.features = BLX__AGENTD_AUDITS | BLX__AGENTD_GATES | BLX__AGENTD_LISTS |
 			    BLX__AGENTD_LACKS | BLX__AGENTD_LIMITS | BLX__AGENTD_RULES |
-			    BLX__AGENTD_COPIES | BLX__AGENTD_HANGS | BLX__AGENTD_USERS,
+			    BLX__AGENTD_COPIES | BLX__AGENTD_HANGS | BLX__AGENTD_STOPS |
+			    BLX__AGENTD_USERS,
 		.name = "member"};
 	struct blx__agentd_dial *dial = timer->data;
 	struct blx__dial to = {.address = dial->address, .hello = &hello};

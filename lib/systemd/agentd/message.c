@@ -376,6 +376,8 @@ static bool is_verb_valid(const struct blx__agentd_call *call, uint8_t flags)
 		return flags == 0;
 	case BLX__UNIT_PREPARE:
 		return (flags & CALL_SETUP) != 0 && call->setup.exclusive;
+	case BLX__UNIT_PREPARE_STOP:
+		return flags == CALL_SETUP;
 	case BLX__UNIT_UPDATE:
 		return flags == (CALL_SETUP | CALL_INPUTS) &&
 		       (call->setup.argv == NULL || call->setup.stop_timeout_ms != 0);
@@ -638,6 +640,27 @@ int blx__agentd_get_lacking(const void *data, size_t len, struct blx__agentd_lac
 		return BLX_EPROTO;
 	}
 	*ret_lacking = lacking;
+	return 0;
+}
+
+void blx__agentd_run_encode(struct blx__buf *buf, const struct blx__unit_run_facts *run)
+{
+	blx__put_u8(buf, run->is_upgrading);
+	blx__put_u32(buf, run->invocation);
+	put_text(buf, run->replaced);
+}
+
+int blx__agentd_run_decode(const void *data, size_t len, struct blx__unit_run_facts *ret_run)
+{
+	struct blx__reader reader = blx__reader_of(data, len);
+	struct blx__unit_run_facts run = {.is_upgrading = blx__get_bool(&reader)};
+
+	run.invocation = blx__get_u32(&reader);
+	copy_text(&reader, run.replaced, sizeof run.replaced);
+	if (!blx__reader_done(&reader)) {
+		return BLX_EPROTO;
+	}
+	*ret_run = run;
 	return 0;
 }
 

@@ -75,6 +75,9 @@
  * manager that hangs for an absent one, and its units for stopped. */
 #define BLX__AGENTD_HANGS (UINT64_C(1) << 60)
 
+/* A bit of both hellos. The sender knows BLX__UNIT_PREPARE_STOP and BLX__AGENTD_RUN. */
+#define BLX__AGENTD_STOPS (UINT64_C(1) << 41)
+
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.
  * Each side sends only its own kinds. */
 enum blx__agentd_kind {
@@ -93,6 +96,7 @@ enum blx__agentd_kind {
 	BLX__AGENTD_LIST_FAULT = 44, /* an error, or none: what is wrong with the host's list */
 	BLX__AGENTD_LIST_RULES = 61, /* the lines of that list that are in force, without a NUL */
 	BLX__AGENTD_LACKING = 50,    /* what the host lacks, for the watch's next status only */
+	BLX__AGENTD_RUN = 41,        /* the facts about a unit's run, likewise */
 	BLX__AGENTD_DONE = 35,       /* an error, or none: the call has ended */
 	BLX__AGENTD_HELD = 36        /* an error, or none: the hold has taken effect */
 };
@@ -138,6 +142,9 @@ struct blx__agentd_lacking {
 void blx__agentd_put_lacking(struct blx__buf *buf, const struct blx__unit_watch *watch);
 /* Drops the bits of a later release. */
 int blx__agentd_get_lacking(const void *data, size_t len, struct blx__agentd_lacking *ret_lacking);
+
+void blx__agentd_run_encode(struct blx__buf *buf, const struct blx__unit_run_facts *run);
+int blx__agentd_run_decode(const void *data, size_t len, struct blx__unit_run_facts *ret_run);
 
 void blx__agentd_put_error(struct blx__buf *buf, const blx_error *error);
 int blx__agentd_get_error(const void *data, size_t len, blx_error *ret_error);

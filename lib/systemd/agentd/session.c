@@ -33,6 +33,7 @@ struct blx__agentd_session {
 	bool has_audits;        /* the member has BLX__AGENTD_AUDITS */
 	bool has_hangs;         /* the member has BLX__AGENTD_HANGS */
 	bool has_users;         /* the member has BLX__AGENTD_USERS */
+	bool has_stops;         /* the member has BLX__AGENTD_STOPS */
 	bool has_gates;         /* the member has BLX__AGENTD_GATES */
 	struct blx__units *units;
 	bool has_lists;                          /* the member has BLX__AGENTD_LISTS */
@@ -149,6 +150,11 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 		answer(item->session, BLX__AGENTD_LACKING, item->by_id.hash);
 	}
 	send_unfenceable(item, watch);
+	if (item->session->has_stops && (watch->run.is_upgrading || watch->run.invocation != 0 ||
+						watch->run.replaced[0] != '\0')) {
+		blx__agentd_run_encode(&item->session->out, &watch->run);
+		answer(item->session, BLX__AGENTD_RUN, item->by_id.hash);
+	}
 	if (!item->session->has_limits) {
 		watch->fence_floor_ms = watch->fence_ms = 0;
 	}
@@ -481,6 +487,7 @@ void blx__agentd_session_begin(
 	session->has_lists = (features & BLX__AGENTD_LISTS) != 0;
 	session->has_limits = (features & BLX__AGENTD_LIMITS) != 0;
 	session->has_lacks = (features & BLX__AGENTD_LACKS) != 0;
+	session->has_stops = (features & BLX__AGENTD_STOPS) != 0;
 	session->has_users = (features & BLX__AGENTD_USERS) != 0;
 	session->has_rules = (features & BLX__AGENTD_RULES) != 0;
 	send_found(session);

@@ -25,6 +25,7 @@ struct item {
 	struct blx__list link;              /* in watches, calls or ended */
 	struct blx__table_link by_id;       /* its hash is the id of its frames */
 	struct blx__agentd_lacking lacking; /* for the next status */
+	struct blx__unit_run_facts run;     /* likewise */
 	struct blx__carrier carrier;   /* blixard-agentd has no network, so the member follows it */
 	blx_unit_status status;        /* the last one */
 	struct blx__unit_watch *watch; /* borrowed; NULL: a call */
@@ -126,6 +127,7 @@ static void set_unconfirmed(struct blx__unit_watch *watch)
 	watch->copy_digest = 0;
 	watch->run_user[0] = '\0';
 	watch->run_uid = 0;
+	watch->run = (struct blx__unit_run_facts){.is_upgrading = false};
 	watch->is_allowed = false;
 	watch->lacks = 0;
 	watch->lack_text[0] = '\0';
@@ -154,6 +156,7 @@ static void tell_untold(struct far_units *far)
 	while ((link = blx__list_pop_front(&far->untold)) != NULL) {
 		blx__list_push_back(&far->watches, link);
 		item_of(link)->lacking.lacks = 0;
+		item_of(link)->run = (struct blx__unit_run_facts){.is_upgrading = false};
 		item_of(link)->status.active = BLX_UNIT_LOST;
 		tell_away(far, item_of(link)->watch);
 	}
@@ -255,6 +258,8 @@ static int on_status(const struct far_units *far, struct item *item, const struc
 	if (rv == 0) {
 		item->status = status;
 		take_lacking(item);
+		item->watch->run = item->run;
+		item->run = (struct blx__unit_run_facts){.is_upgrading = false};
 		item->watch->changed(item->watch, &status);
 	}
 	return rv;
@@ -342,6 +347,9 @@ static int on_frame(const struct blx__frame *frame, void *data)
 		return is_watch
 			       ? blx__agentd_get_lacking(frame->payload, frame->len, &item->lacking)
 			       : 0;
+	case BLX__AGENTD_RUN:
+		return is_watch ? blx__agentd_run_decode(frame->payload, frame->len, &item->run)
+				: 0;
 	case BLX__AGENTD_UNFENCEABLE:
 		return is_watch ? blx__agentd_get_error(frame->payload, frame->len, &item->error)
 				: 0;
@@ -533,6 +541,17 @@ static bool op_tidy(struct blx__units *units, struct blx__unit_call *call)
 	return true;
 }
 
+static bool op_prepare_stop(struct blx__units *units, struct blx__unit_call *call)
+{
+	const struct far_units *far = far_of(units);
+
+	if (far->dial.is_open && !far->dial.has_stops) {
+		return false;
+	}
+	op_call(units, call);
+	return true;
+}
+
 static const char *op_list_fault(struct blx__units *units)
 {
 	const struct far_units *far = far_of(units);
@@ -693,6 +712,7 @@ static const struct blx__units_ops ops = {.call = op_call,
 	.hold = op_hold,
 	.found = op_found,
 	.tidy = op_tidy,
+	.prepare_stop = op_prepare_stop,
 	.list_fault = op_list_fault,
 	.list_rules = op_list_rules,
 	.close = op_close,

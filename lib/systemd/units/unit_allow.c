@@ -21,6 +21,7 @@
 #include "systemd/units/parts.h"
 #include "systemd/units/unit_inputs.h"
 #include "systemd/units/unit_list.h"
+#include "systemd/units/unit_prepare_stop.h"
 
 #include <blixard/text.h>
 #include <ctype.h>
@@ -46,18 +47,18 @@ static bool is_protected(const char *unit)
 	static const char *const patterns[] = {BLX__GUARD_UNIT, BLX__FENCE_UNIT, "blixard.service",
 		"blixard@*.service", "blixard-agentd.*", "blixard-data.socket", "blixard-data@*",
 		"blixard-exec.socket", "blixard-exec@*", BLX__ADDRESS_UNITS "*",
-		BLX__PROBER_UNITS "*", BLX__DELAY_UNITS "*", "dbus.*", "dbus-broker.*",
-		"dbus-org.freedesktop.*", "systemd-*", "init.scope", "session-*.scope",
-		"session.slice", "-.slice", "-.mount", "system.slice", "user.slice", "user-*.slice",
-		"machine.slice", "user@*.service", "user-runtime-dir@*.service", "basic.target",
-		"sysinit.target", "default.target", "multi-user.target", "graphical.target",
-		"local-fs*.target", "sockets.target", "timers.target", "paths.target",
-		"slices.target", "network*.target", "shutdown.target", "umount.target",
-		"final.target", "reboot.target", "soft-reboot.target", "poweroff.target",
-		"halt.target", "kexec.target", "exit.target", "rescue.*", "emergency.*",
-		"runlevel[0-6].target", "suspend*.target", "hibernate.target",
-		"hybrid-sleep.target", "sleep.target", "ctrl-alt-del.target", "initrd*",
-		"factory-reset.target"};
+		BLX__PROBER_UNITS "*", BLX__DELAY_UNITS "*", BLX__ORDER_UNITS "*", "dbus.*",
+		"dbus-broker.*", "dbus-org.freedesktop.*", "systemd-*", "init.scope",
+		"session-*.scope", "session.slice", "-.slice", "-.mount", "system.slice",
+		"user.slice", "user-*.slice", "machine.slice", "user@*.service",
+		"user-runtime-dir@*.service", "basic.target", "sysinit.target", "default.target",
+		"multi-user.target", "graphical.target", "local-fs*.target", "sockets.target",
+		"timers.target", "paths.target", "slices.target", "network*.target",
+		"shutdown.target", "umount.target", "final.target", "reboot.target",
+		"soft-reboot.target", "poweroff.target", "halt.target", "kexec.target",
+		"exit.target", "rescue.*", "emergency.*", "runlevel[0-6].target", "suspend*.target",
+		"hibernate.target", "hybrid-sleep.target", "sleep.target", "ctrl-alt-del.target",
+		"initrd*", "factory-reset.target"};
 	size_t i;
 
 	for (i = 0; i < sizeof patterns / sizeof patterns[0]; i++) {

@@ -141,6 +141,19 @@ static void on_post(struct blx__post *post)
 	}
 }
 
+/* The words of its setup are units, and no command. */
+static int stop_allowed(
+	struct blx__unit_bus *bus, const struct blx__unit_call *call, blx_error *error)
+{
+	const char *const *later = call->setup->argv;
+	int rv = blx__unit_allowed(bus, call->manager, call->unit, error);
+
+	for (; rv == 0 && later != NULL && *later != NULL; later++) {
+		rv = blx__unit_allowed(bus, call->manager, *later, error);
+	}
+	return rv;
+}
+
 /* The unit must always be allowed. Its program and its service are checked only if they come with
  * the call. */
 static int allowed(struct blx__unit_bus *bus, struct blx__unit_call *call, blx_error *error)
@@ -150,6 +163,9 @@ static int allowed(struct blx__unit_bus *bus, struct blx__unit_call *call, blx_e
 
 	if (call->verb == BLX__UNIT_CHECK && setup->inputs != NULL) {
 		return blx__unit_fence_agent_allowed(bus, call, blx__unit_call_user(call), error);
+	}
+	if (call->verb == BLX__UNIT_PREPARE_STOP) {
+		return stop_allowed(bus, call, error);
 	}
 	rv = setup != NULL && setup->argv != NULL
 		     ? blx__unit_call_allowed(bus, call, error)
@@ -210,6 +226,14 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 static bool op_tidy(struct blx__units *units, struct blx__unit_call *call)
 {
 	PRE(call->verb == BLX__UNIT_TIDY);
+
+	op_call(units, call);
+	return true;
+}
+
+static bool op_prepare_stop(struct blx__units *units, struct blx__unit_call *call)
+{
+	PRE(call->verb == BLX__UNIT_PREPARE_STOP && call->setup != NULL);
 
 	op_call(units, call);
 	return true;
@@ -399,6 +423,7 @@ static void op_destroy(struct blx__units *units)
 static const struct blx__units_ops ops = {.call = op_call,
 	.found = op_found,
 	.tidy = op_tidy,
+	.prepare_stop = op_prepare_stop,
 	.list_fault = op_list_fault,
 	.list_rules = op_list_rules,
 	.list_follow = op_list_follow,

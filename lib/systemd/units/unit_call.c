@@ -17,13 +17,14 @@ static const char *verb_text(int verb)
 	static const char *const texts[] = {
 		"", "start", "stop", "restart", "reload", "reset", "kill"};
 
-	return verb == BLX__UNIT_RELEASE   ? "release"
-	       : verb == BLX__UNIT_CHECK   ? "check"
-	       : verb == BLX__UNIT_PREPARE ? "start"
-	       : verb == BLX__UNIT_HALT    ? "stop"
-	       : verb == BLX__UNIT_TIDY    ? "clean up"
-	       : verb == BLX__UNIT_UPDATE  ? "update"
-					   : texts[verb];
+	return verb == BLX__UNIT_RELEASE        ? "release"
+	       : verb == BLX__UNIT_CHECK        ? "check"
+	       : verb == BLX__UNIT_PREPARE      ? "start"
+	       : verb == BLX__UNIT_HALT         ? "stop"
+	       : verb == BLX__UNIT_TIDY         ? "clean up"
+	       : verb == BLX__UNIT_PREPARE_STOP ? "prepare the stop of"
+	       : verb == BLX__UNIT_UPDATE       ? "update"
+						: texts[verb];
 }
 
 /* ---- queries -------------------------------------------------------------------- */
@@ -205,10 +206,15 @@ void blx__unit_job_removed(struct blx__unit_manager *manager, const char *path, 
 
 /* ---- beginning ------------------------------------------------------------------ */
 
-/* A check has a unit of its own. */
+/* These have units of their own. */
+static bool runs_beside(const struct blx__unit_call *call)
+{
+	return call->verb == BLX__UNIT_CHECK || call->verb == BLX__UNIT_PREPARE_STOP;
+}
+
 static bool acts_on(const struct blx__unit_call *call, const char *unit)
 {
-	return call->verb != BLX__UNIT_CHECK && strcmp(call->unit, unit) == 0;
+	return !runs_beside(call) && strcmp(call->unit, unit) == 0;
 }
 
 static bool yields(const struct blx__unit_call *call)
@@ -273,7 +279,7 @@ void blx__unit_call_begin(struct blx__unit_manager *manager, struct blx__unit_ca
 	blx__timer_init(&doing->timer, on_deadline, doing);
 	blx__timer_init(&doing->poll, on_poll, doing);
 	(void)blx__timer_start_ms(manager->owner->env, &doing->timer, call->timeout_ms);
-	if (call->verb != BLX__UNIT_CHECK && !makes_room(manager, call)) {
+	if (!runs_beside(call) && !makes_room(manager, call)) {
 		blx__doing_fail(doing, BLX_EBUSY, "another operation on this unit is in progress");
 		return;
 	}
@@ -290,6 +296,7 @@ struct blx__doing *blx__unit_call_make(struct blx__unit_call *call)
 
 	PRE(call->verb >= BLX_UNIT_START);
 	PRE(call->verb <= BLX_UNIT_KILL || call->verb == BLX__UNIT_UPDATE ||
+		call->verb == BLX__UNIT_PREPARE_STOP ||
 		(call->verb >= BLX__UNIT_RELEASE && call->verb <= BLX__UNIT_HALT));
 	PRE(call->verb != BLX__UNIT_PREPARE || (call->setup != NULL && call->setup->exclusive));
 	PRE(call->done != NULL); /* it is called much later */

@@ -2,6 +2,7 @@
 #include "systemd/units/unit_gater.h"
 
 #include "core/base/assert.h"
+#include "systemd/units/unit_prepare_stop.h"
 
 #include <string.h>
 
@@ -33,16 +34,23 @@ static bool is_in_effect(const struct blx__unit_gater *gater, const struct blx__
 					blx__unit_gate_sum(bus->guard_command, bus->run_dir));
 }
 
-/* systemd takes a timeout of 0 for none. */
-static bool has_settings(const struct blx__unit_gater *gater, const struct blx__unit_facts *facts)
+/* systemd takes a timeout of 0 for none. The drop-in for a raised timeout overrides the gate's. */
+static bool has_timeout(const struct blx__unit_gater *gater, uint64_t loaded_us)
 {
 	uint64_t stop_us = (uint64_t)gater->stop_timeout_ms * 1000;
+
+	return loaded_us == (stop_us != 0 ? stop_us : UINT64_MAX) ||
+	       (loaded_us != 0 && loaded_us == 1000 * (uint64_t)blx__unit_raised_timeout_ms(
+							      gater->manager, gater->unit));
+}
+
+static bool has_settings(const struct blx__unit_gater *gater, const struct blx__unit_facts *facts)
+{
 	/* No property shows the Restart= that comes back when a job's unit becomes a service's. */
 	bool has_restart = gater->form.once ? !facts->restarts_itself
 					    : !(gater->has_changed && facts->loaded.needs_reload);
 
-	return has_restart && !facts->leaves &&
-	       facts->loaded.stop_us == (stop_us != 0 ? stop_us : UINT64_MAX);
+	return has_restart && !facts->leaves && has_timeout(gater, facts->loaded.stop_us);
 }
 
 /* Otherwise systemd has read the files as they are, and a later drop-in overrides them.

@@ -70,6 +70,13 @@ int blx__unit_inputs_drop_in(const struct blx__unit_manager *manager, const char
 	const struct blx__delivery *delivery, const char *before, uint32_t *ret_sum,
 	blx_error *error);
 
+/* For other drop-ins that must not outlast a reboot. Another user's manager has none, so the first
+ * function returns false, and the second does nothing. text NULL: removes the file. */
+bool blx__unit_runtime_drop_in_path(const struct blx__unit_manager *manager, const char *unit,
+	const char *name, char ret_path[BLX__INPUTS_PATH_SIZE]);
+int blx__unit_runtime_drop_in_put(const struct blx__unit_manager *manager, const char *unit,
+	const char *name, const char *text, blx_error *error);
+
 /* Returns the checksum in the name of a file; 0: it is no such drop-in. */
 uint32_t blx__unit_inputs_sum_of(const char *name);
 

@@ -193,18 +193,16 @@ static int remove_drop_ins(const char *path, uint32_t kept)
 
 /* Returns 0 or a negative errno. */
 static int write_drop_in(
-	const char *dir, const char *unit_d, uint32_t sum, const struct blx__buf *text)
+	const char *dir, const char *unit_d, const char *name, const char *text, size_t len)
 {
-	char name[DROP_IN_SIZE];
 	int dir_fd = blx__dir_make(dir, NULL) == 0
 			     ? blx__fd_open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0)
 			     : -1;
 	int fd = dir_fd >= 0 ? blx__dir_open_at(dir_fd, unit_d, true) : -errno;
 	int rv = fd < 0 ? fd : 0;
 
-	(void)snprintf(name, sizeof name, DROP_IN_FORMAT, sum);
-	if (fd >= 0 && !blx__file_is_at(fd, name, (const char *)text->data, text->len)) {
-		rv = blx__file_put_at(fd, name, (const char *)text->data, text->len);
+	if (fd >= 0 && !blx__file_is_at(fd, name, text, len)) {
+		rv = blx__file_put_at(fd, name, text, len);
 		blx__unit_dir_stamp(dir_fd);
 	}
 	if (fd >= 0) {
@@ -223,6 +221,7 @@ int blx__unit_inputs_drop_in(const struct blx__unit_manager *manager, const char
 	char dir[BLX__INPUTS_PATH_SIZE];
 	char unit_d[BLX_UNIT_NAME_SIZE + 2];
 	char path[sizeof dir + sizeof unit_d];
+	char name[DROP_IN_SIZE];
 	struct blx__buf text;
 	int rv = 0;
 
@@ -236,7 +235,10 @@ int blx__unit_inputs_drop_in(const struct blx__unit_manager *manager, const char
 		blx__unit_inputs_dir(manager, unit, path);
 		drop_in_text(path, delivery, before, &text);
 		*ret_sum = blx__crc32c(0, text.data, text.len) | 1;
-		rv = blx__buf_ok(&text) ? write_drop_in(dir, unit_d, *ret_sum, &text) : -ENOMEM;
+		(void)snprintf(name, sizeof name, DROP_IN_FORMAT, *ret_sum);
+		rv = blx__buf_ok(&text)
+			     ? write_drop_in(dir, unit_d, name, (const char *)text.data, text.len)
+			     : -ENOMEM;
 		blx__buf_finish(&text);
 	}
 	(void)snprintf(path, sizeof path, "%s/%s", dir, unit_d);
@@ -244,4 +246,39 @@ int blx__unit_inputs_drop_in(const struct blx__unit_manager *manager, const char
 	return rv == 0 ? 0
 		       : blx__error_set(error, blx__code_of_errno(-rv),
 				 "write a drop-in in %.120s: %s", path, strerror(-rv));
+}
+
+bool blx__unit_runtime_drop_in_path(const struct blx__unit_manager *manager, const char *unit,
+	const char *name, char ret_path[BLX__INPUTS_PATH_SIZE])
+{
+	char dir[BLX__INPUTS_PATH_SIZE];
+
+	return find_unit_dir(manager, dir) &&
+	       snprintf(ret_path, BLX__INPUTS_PATH_SIZE, "%s/%s.d/%s", dir, unit, name) <
+		       BLX__INPUTS_PATH_SIZE;
+}
+
+int blx__unit_runtime_drop_in_put(const struct blx__unit_manager *manager, const char *unit,
+	const char *name, const char *text, blx_error *error)
+{
+	char dir[BLX__INPUTS_PATH_SIZE];
+	char unit_d[BLX_UNIT_NAME_SIZE + 2];
+	char path[BLX__INPUTS_PATH_SIZE];
+	int rv;
+
+	if (!find_unit_dir(manager, dir) ||
+		!blx__unit_runtime_drop_in_path(manager, unit, name, path)) {
+		return 0;
+	}
+	(void)snprintf(unit_d, sizeof unit_d, "%s.d", unit);
+	if (text != NULL) {
+		rv = write_drop_in(dir, unit_d, name, text, strlen(text));
+	} else {
+		rv = unlink(path) == 0 || errno == ENOENT ? 0 : -errno;
+		*strrchr(path, '/') = '\0';
+		(void)rmdir(path); /* if it is empty */
+	}
+	return rv == 0 ? 0
+		       : blx__error_set(error, blx__code_of_errno(-rv), "change %.160s: %s", path,
+				 strerror(-rv));
 }

@@ -7,6 +7,7 @@
 #include "systemd/units/guard/limit.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/guard/note.h"
+#include "systemd/units/release_time.h"
 #include "core/os/text_file.h"
 #include "systemd/units/parts/list.h"
 #include "systemd/units/start_permit.h"
@@ -14,6 +15,7 @@
 #include "systemd/units/unit_account.h"
 #include "systemd/units/unit_command.h"
 #include "systemd/units/unit_inputs.h"
+#include "systemd/units/unit_prepare_stop.h"
 #include "systemd/units/unit_update.h"
 
 #include <errno.h>
@@ -30,9 +32,6 @@
 
 /* Interval between the attempts to start a guard that no unit needs. */
 #define GUARD_OFFER_MS 5000
-
-/* How long a shutdown waits for the proof of a note that resets nothing. */
-#define PROBER_STOP_US UINT64_C(300000000)
 
 /* ---- the token ------------------------------------------------------------------ */
 
@@ -266,8 +265,8 @@ sd_bus_message *blx__unit_keeper_message(struct blx__unit_manager *manager, sd_b
 }
 
 /* It has the host's mounts and all rights, to unmount and demote. At a shutdown it ends with its
- * proof, for which the network must still be up. The host's limit for a stop may be too short for
- * the unit. */
+ * proof, for which the network must still be up. The guard must outlast it, because the end of the
+ * guard begins the countdown to a reset. */
 sd_bus_message *blx__unit_prober_message(
 	struct blx__unit_manager *manager, sd_bus *bus, const char *unit)
 {
@@ -287,9 +286,11 @@ sd_bus_message *blx__unit_prober_message(
 		"inactive-or-failed", &m);
 	rv = rv < 0 ? rv : blx__unit_exec_append(m, "ExecStart", argv);
 	rv = rv < 0 ? rv
-		    : sd_bus_message_append(m, "(sv)(sv)(sv)(sv)", "After", "as", 1,
-			      "network.target", "RefuseManualStop", "b", 1, "KillMode", "s",
-			      "mixed", "TimeoutStopUSec", "t", PROBER_STOP_US);
+		    : sd_bus_message_append(m, "(sv)(sv)(sv)(sv)", "After", "as", 2,
+			      "network.target", BLX__GUARD_UNIT, "RefuseManualStop", "b", 1,
+			      "KillMode", "s", "mixed", "TimeoutStopUSec", "t",
+			      BLX__RELEASE_NS / 1000);
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "NotifyAccess", "s", "main");
 	rv = rv < 0 ? rv
 		    : sd_bus_message_append(m, "(sv)(sv)(sv)", "Restart", "s", "on-failure",
 			      "StartLimitIntervalUSec", "t", (uint64_t)0, "OOMScoreAdjust", "i",
@@ -361,6 +362,28 @@ void blx__unit_delay_offer(
 		(void)sd_bus_send(bus, m, NULL); /* systemd refuses it if the unit exists */
 	}
 	(void)sd_bus_message_unref(m);
+}
+
+/* With its default dependencies, it could not stand before a unit of the early boot. */
+sd_bus_message *blx__unit_order_message(struct blx__unit_manager *manager, sd_bus *bus,
+	const char *name, const char *unit, const char *const *later)
+{
+	const char *argv[] = {manager->owner->guard_command, "guard", "--sleep=1ms", NULL};
+	sd_bus_message *m = NULL;
+	int rv = begin(bus, name, "Stops a service before those that it needs at a shutdown",
+		"inactive-or-failed", &m);
+
+	rv = rv < 0 ? rv : blx__unit_exec_append(m, "ExecStart", argv);
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(m, "(sv)(sv)(sv)", "Type", "s", "oneshot",
+			      "RemainAfterExit", "b", 1, "DefaultDependencies", "b", 0);
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(m, "(sv)(sv)", "Conflicts", "as", 1, "shutdown.target",
+			      "Before", "as", 2, "shutdown.target", unit);
+	for (; rv >= 0 && *later != NULL; later++) {
+		rv = sd_bus_message_append(m, "(sv)", "After", "as", 1, *later);
+	}
+	return end(m, rv);
 }
 
 static int add_delay(const struct blx__unit_manager *manager, sd_bus_message *m,

@@ -458,6 +458,10 @@ void blx__doing_step(struct blx__doing *doing)
 		blx__doing_update(doing);
 		return;
 	}
+	if (doing->call->verb == BLX__UNIT_PREPARE_STOP) {
+		blx__doing_prepare_stop(doing);
+		return;
+	}
 	while (!has_step(doing->call->verb, doing->step)) {
 		doing->step++;
 	}

@@ -3,13 +3,16 @@
  * The prober of a note: a unit of its own, which runs from before the first part until the proof.
  * So the end of a lease needs no systemd to start it, and storage that hangs holds up nothing else.
  */
+#include "core/base/notify.h"
 #include "core/base/time.h"
 #include "core/os/text_file.h"
 #include "systemd/units/guard/cgroup.h"
 #include "systemd/units/guard/proof.h"
 #include "systemd/units/guard/reset.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/release_time.h"
 
+#include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
@@ -23,7 +26,8 @@
 #define POLL_CLOSED_MIN_MS 20
 #define POLL_CLOSED_MAX_MS 1020
 
-/* After the lease or the guard, systemd has this long from the unit's death to lower the parts. */
+/* After the lease or the guard, and at a shutdown, systemd has this long from the unit's death to
+ * lower the parts. */
 #define SYSTEMD_TURN_NS ((uint64_t)(300 * BLX__NS_PER_MS))
 
 struct prober {
@@ -32,7 +36,8 @@ struct prober {
 	struct blx__note note;
 	bool is_stopping; /* the host shuts down */
 	uint64_t began_ns;
-	uint64_t dead_ns; /* since when the unit is dead, with the note closed; 0: it is not */
+	uint64_t extended_ns; /* when it last asked systemd for more time */
+	uint64_t dead_ns;     /* since when the unit is dead, with the note closed; 0: it is not */
 };
 
 /* A hold that merely lacks the unit leaves the closing to the stop, which first stamps the data. */
@@ -44,7 +49,7 @@ static bool lease_has_ended(const struct prober *prober)
 	       !blx__hold_has(prober->run_dir, "", prober->proof.unit, &epoch);
 }
 
-/* The end of the guard begins the countdown under a valid lease too, as at each shutdown. */
+/* The end of the guard begins the countdown under a valid lease too. */
 static bool reset_impends(const struct prober *prober)
 {
 	return blx__reset_state_get(prober->run_dir) == BLX__RESET_ENDED &&
@@ -104,7 +109,7 @@ static bool prober_seek(struct prober *prober, int closed_fd)
 {
 	uint64_t now_ns = blx__hold_boot_ns();
 	bool takes_down = prober->dead_ns != 0 && now_ns - prober->dead_ns >= SYSTEMD_TURN_NS &&
-			  (lease_has_ended(prober) || reset_impends(prober));
+			  (prober->is_stopping || lease_has_ended(prober) || reset_impends(prober));
 	bool is_dead = false;
 
 	if (blx__note_read(&prober->proof.dir, &prober->note) &&
@@ -120,6 +125,18 @@ static int pause_since(uint64_t since_ns, unsigned min_ms, unsigned max_ms)
 	uint64_t pause_ms = min_ms + (blx__hold_boot_ns() - since_ns) / BLX__NS_PER_MS / 16;
 
 	return (int)(pause_ms < max_ms ? pause_ms : max_ms);
+}
+
+/* The time for the proof counts from the death of the unit, whose own stop may take longer. */
+static void prober_extend(struct prober *prober)
+{
+	uint64_t now_ns = blx__hold_boot_ns();
+
+	if (prober->is_stopping && prober->dead_ns == 0 &&
+		now_ns - prober->extended_ns >= (uint64_t)BLX__NS_PER_S) {
+		prober->extended_ns = now_ns;
+		(void)blx__notify("EXTEND_TIMEOUT_USEC=%" PRIu64, BLX__RELEASE_NS / 1000);
+	}
 }
 
 /* Returns the pause before the next turn; -1: the note is gone. */
@@ -139,6 +156,7 @@ static int prober_turn(struct prober *prober)
 	}
 	is_done = prober_seek(prober, closed_fd);
 	(void)close(closed_fd);
+	prober_extend(prober);
 	if (is_done) {
 		return -1;
 	}
