@@ -439,7 +439,7 @@ static void perform(struct blx__vm_job *job)
 		begin_settling(job);
 		break;
 	case SHUTDOWN:
-		call_helper(job, BLX__VMM_SHUTDOWN, job->entry->wish.stop_ms);
+		call_helper(job, BLX__VMM_SHUTDOWN, blx__agent_planned_stop_ms(&job->entry->wish));
 		break;
 	case RECEIVE:
 		begin_settling(job);

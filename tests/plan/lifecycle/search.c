@@ -30,6 +30,9 @@ static const struct fault {
 	{"no-note", BLX__UNIT_IS_RUNNING, BLX__DO_RESTART, BLX__DO_RESTART, "nobody has asked"},
 	{"no-restart", BLX__UNIT_IS_RUNNING, BLX__DO_RESTART, BLX__DO_REPORT_RUNNING,
 		"restart is lost"},
+	{"no-hang", BLX__UNIT_IS_HUNG, BLX__DO_KILL, BLX__DO_WAIT, "stuck"},
+	{"no-upgrade", BLX__UNIT_IS_OUTDATED, BLX__DO_RESTART, BLX__DO_REPORT_RUNNING,
+		"old program"},
 	{"no-check", BLX__UNIT_IS_FOUND, BLX__DO_BIND, BLX__DO_START, "data check"},
 	{"no-binding", BLX__UNIT_IS_FOUND, BLX__DO_BIND, BLX__DO_STOP, "may run"},
 };

@@ -14,7 +14,7 @@ const char *const kind_names[] = {
 	"exclusive", "restarting", "shared", "data", "vm", "job", "waived"};
 const char *const event_names[] = {"start", "stop", "restart", "move", "maintenance", "crash",
 	"stop-by-hand", "start-by-hand", "check-fails", "start-fails", "stop-hangs", "bus", "lease",
-	"member", "program"};
+	"member", "upgrade", "program"};
 
 static void require(struct world *world, bool holds, const char *violation)
 {
@@ -60,6 +60,7 @@ static void send_status(struct world *world)
 		status->job = unit->state == UNIT_STARTING || unit->state == UNIT_STOPPING;
 		status->main_pid = has_process(world) ? unit->pid : 0;
 		status->restarts = unit->restarts;
+		status->ended = unit->state == UNIT_FAILED;
 		(void)snprintf(status->sub, sizeof status->sub, "%s",
 			unit->state == UNIT_WAITING ? "auto-restart" : "");
 	}
@@ -113,6 +114,8 @@ static void spawn(struct world *world)
 		return;
 	}
 	world->unit.pid++;
+	world->unit.version = world->version;
+	world->unit.is_of_member = world->start.verb != 0 && world->start.is_delivered;
 	if (world->unit.job_request > world->fulfilled) {
 		world->fulfilled = world->unit.job_request;
 	}
@@ -126,6 +129,7 @@ static void begin_stop(struct world *world, bool starts_again)
 		world->unit.stop_began_ns = world->now_ns;
 	}
 	world->unit.starts_again = starts_again;
+	world->unit.is_stopped_by_hand = !starts_again;
 	world->unit.job_request = starts_again ? world->unit.job_request : 0;
 	set_unit(world, has_process(world) ? UNIT_STOPPING : UNIT_DOWN);
 }
@@ -146,7 +150,9 @@ static void deliver_start(struct world *world)
 		"a run of a job is started twice");
 	world->job_epoch = world->wish.epoch;
 	if (call->verb == BLX_UNIT_RESTART && world->unit.state == UNIT_UP) {
-		require(world, call->request > world->fulfilled || world->unit.is_sick,
+		require(world,
+			call->request > world->fulfilled || world->unit.is_sick ||
+				world->unit.version != world->version,
 			"a restart that nobody has asked for");
 	}
 	world->unit.job_request = call->request;
@@ -195,11 +201,13 @@ static void step_unit(struct world *world)
 	}
 }
 
-/* Only a unit that is to run may wait for systemd's kill. The host must end all other stops. */
+/* Only the stop by hand of a unit that is to run may wait for systemd's kill. The host must end all
+ * other stops. */
 static bool is_killed_by_systemd(const struct world *world)
 {
 	return world->unit.state == UNIT_STOPPING && world->record.wanted == BLX_SERVICE_RUNNING &&
-	       !world->is_leaving && world->now_ns - world->unit.stop_began_ns >= OWN_TIMEOUT_NS;
+	       world->unit.is_stopped_by_hand && !world->is_leaving &&
+	       world->now_ns - world->unit.stop_began_ns >= OWN_TIMEOUT_NS;
 }
 
 static void step_systemd(struct world *world)
@@ -355,6 +363,12 @@ static void send_call(struct world *world, const struct blx__agent_step *step)
 			!is_new_run || !wish->said_awaits_program || !has_process(world) ||
 				wish->restart == wish->restarted,
 			"a restart that the record hides");
+		require(world,
+			!is_new_run || world->upgrade == UPGRADE_NONE || world->state.ran ||
+				wish->restart > wish->restarted ||
+				wish->seen != BLX_SERVICE_STOPPED ||
+				wish->cause_sum != blx__agent_cause_sum(BLX__AGENT_UPGRADING),
+			"a start in the middle of an upgrade");
 	} else {
 		require(world,
 			!blx__agent_wish_is_to_run(wish) || world->unit.state != UNIT_UP ||
@@ -397,6 +411,9 @@ static void poll_member(struct world *world)
 		.status = &world->status,
 		.gate = world->is_gate_open ? BLX__GATE_IS_OPEN : BLX__GATE_IS_CLOSED,
 		.is_unbound = world->unit.is_unbound,
+		.is_upgrading = world->upgrade != UPGRADE_NONE,
+		.is_replaced =
+			world->unit.state == UNIT_UP && world->unit.version != world->version,
 		.has_data = world->kind == KIND_DATA,
 		.lacks_program = world->program != PROGRAM_PRESENT,
 		.program_error = world->program == PROGRAM_FAILED ? &not_found : NULL,
@@ -450,6 +467,7 @@ static void restart_member(struct world *world)
 	}
 	world->state = (struct blx__lifecycle){.set_up = 0};
 	world->start.verb = world->stop.verb = 0;
+	world->unit.is_of_member = false;
 	world->report_revision = 0;
 	world->lease = BLX__HOST_LEASE_AWAITED;
 	send(world,
@@ -536,6 +554,17 @@ static void toggle_lease(struct world *world)
 	}
 }
 
+/* The package skips the start, as it does for a disabled unit. */
+static void step_upgrade(struct world *world)
+{
+	world->upgrade = (world->upgrade + 1) % (UPGRADE_UNPACKED + 1);
+	if (world->upgrade == UPGRADE_STOPS) {
+		world->unit.is_of_member = false;
+		(void)apply_to_unit(world, EVENT_STOP_BY_HAND);
+	}
+	world->version += world->upgrade == UPGRADE_UNPACKED;
+}
+
 bool world_apply(struct world *world, enum event event)
 {
 	if (event == EVENT_BUS) {
@@ -545,6 +574,8 @@ bool world_apply(struct world *world, enum event event)
 		toggle_lease(world);
 	} else if (event == EVENT_MEMBER) {
 		restart_member(world);
+	} else if (event == EVENT_UPGRADE) {
+		step_upgrade(world);
 	} else if (event == EVENT_PROGRAM) {
 		if (world->kind == KIND_VM) {
 			return false;
@@ -625,6 +656,9 @@ void world_settle(struct world *world)
 
 	world->has_quorum = true;
 	world->program = PROGRAM_PRESENT;
+	while (world->upgrade != UPGRADE_NONE) {
+		step_upgrade(world);
+	}
 	if (!world->has_bus) {
 		(void)world_apply(world, EVENT_BUS);
 	}
@@ -634,4 +668,9 @@ void world_settle(struct world *world)
 	require(world, ticks < TICKS_MAX, "the service is stuck");
 	require(world, world->unit.state != UNIT_UP || world->unit.pid != world->outdated_pid,
 		"a restart is lost");
+	require(world,
+		world->unit.state != UNIT_UP || world->unit.version == world->version ||
+			!world->unit.is_of_member || world->record.is_suspended ||
+			world->kind == KIND_VM || world->kind == KIND_JOB,
+		"the old program runs on");
 }

@@ -28,10 +28,11 @@ enum event {
 	EVENT_START_BY_HAND,
 	EVENT_CHECK_FAILS,
 	EVENT_START_FAILS, /* the next one */
-	EVENT_STOP_HANGS,  /* the next one, until a kill or the unit's own timeout */
+	EVENT_STOP_HANGS,  /* the next one, until a kill; by hand, until the unit's own timeout */
 	EVENT_BUS,         /* goes, or comes back */
 	EVENT_LEASE,       /* likewise, with the quorum */
 	EVENT_MEMBER,      /* restarts */
+	EVENT_UPGRADE,     /* a package stops the unit, then replaces its program, and then ends */
 	EVENT_PROGRAM,     /* the host must fetch one, then fails to, and then has it */
 	EVENT_COUNT
 };
@@ -48,7 +49,11 @@ struct unit {
 	bool is_sick;
 	bool start_fails;
 	bool stop_hangs;
+	bool is_stopped_by_hand; /* the last stop was no part of a restart */
 	uint64_t stop_began_ns;
+	unsigned version;  /* of the program that its last process has */
+	bool is_of_member; /* this member has started that process, and no upgrade has begun since
+			    */
 };
 
 struct call {
@@ -77,6 +82,8 @@ struct world {
 	bool has_bus;
 	bool is_gate_open;
 	enum { PROGRAM_PRESENT, PROGRAM_FETCHING, PROGRAM_FAILED } program;
+	enum { UPGRADE_NONE, UPGRADE_STOPS, UPGRADE_UNPACKED } upgrade;
+	unsigned version; /* of the installed program */
 
 	/* Its member. */
 	struct blx__lifecycle state;

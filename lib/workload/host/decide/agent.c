@@ -100,6 +100,8 @@ void blx__agent_wish_of(const struct blx__service *service, struct blx__host_id 
 		.is_workload = blx__manager_driver(service->manager) != NULL,
 		.receiver_epoch = service->receiver_epoch,
 		.stop_ms = stop_ms_of(service),
+		.raised_stop_ms =
+			service->stop_timeout > 0 ? service->stop_timeout : BLX__STOP_TIMEOUT_MS,
 		.fence_ms = blx__service_half_fence_ms(service),
 		.fence_timeout = service->fence_timeout,
 		.takes_fence_default = blx__service_takes_fence_default(service),
@@ -126,6 +128,9 @@ void blx__agent_wish_of(const struct blx__service *service, struct blx__host_id 
 	ret_wish->asks_waiver = blx__waiver_is_asked(service);
 	ret_wish->stays =
 		ret_wish->here && blx__waiver_is_granted(service->waiver) && ret_wish->asks_waiver;
+	if (ret_wish->raised_stop_ms <= ret_wish->stop_ms) {
+		ret_wish->raised_stop_ms = 0;
+	}
 	POST(ret_wish->stop_ms > 0);
 }
 

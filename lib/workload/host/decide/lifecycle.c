@@ -16,7 +16,16 @@
 #define BUSY_NS (2 * BLX__NS_PER_S)
 
 /* After a lease has expired, a stop by the guard begins within this time. */
-#define LAPSE_NS            (2 * BLX__NS_PER_S)
+#define LAPSE_NS (2 * BLX__NS_PER_S)
+
+/* The status with which a run begins arrives within this time of the answer to its start. */
+#define JUST_STARTED_NS (5 * BLX__NS_PER_S)
+
+/* How long an upgrade may take to replace a program, after the host has last seen a sign of it. */
+#define EARLY_NS (600 * BLX__NS_PER_S)
+
+/* Linux's PID_MAX_LIMIT. Each invocation is greater. */
+#define PID_MAX             (1 << 22)
 
 #define CAUSE_DOUBLINGS_MAX 10
 
@@ -41,6 +50,7 @@ static void on_record(struct blx__lifecycle *state, const struct blx__lifecycle_
 
 	if (wish->epoch != before->epoch) {
 		state->failed.code = 0; /* of a start that was taken back before its report */
+		state->end = state->end == BLX__END_UPGRADE ? BLX__END_OWN : state->end;
 	}
 	/* A start wakes a guest that stays here. It also binds or unbinds a unit that runs. */
 	if ((before->sending && !wish->sending) || before->stays != wish->stays) {
@@ -86,6 +96,10 @@ static void on_status(struct blx__lifecycle *state, const blx_unit_status *statu
 	}
 	if (status->active != BLX_UNIT_LOST) {
 		count_runs(state, status);
+		if (state->start.verb != 0 && !blx__unit_is_up(status)) {
+			state->started_ns =
+				now_ns; /* a start that was to bind it begins a run now */
+		}
 	}
 	state->ran = state->ran || blx__unit_is_up(status);
 	state->is_tidy = state->is_tidy && blx__unit_is_down(status);
@@ -110,6 +124,10 @@ static void on_start_sent(struct blx__lifecycle *state, const struct blx__lifecy
 	state->start.stays = wish->stays;
 	state->noted_restart = only_binds ? state->noted_restart : 0;
 	state->end = BLX__END_OWN;
+	state->started_ns = only_binds ? 0 : event->now_ns;
+	if (!only_binds) {
+		state->early_until_ns = state->was_stopped ? event->now_ns + EARLY_NS : 0;
+	}
 	state->stop_failed = state->stop_failed && was_up(state); /* a new run gets a clean stop */
 	state->address = event->sent.has_address ? BLX__ADDRESS_ADDED : BLX__ADDRESS_NONE;
 	state->revivals = wish->stays && !event->sent.is_covered ? state->revivals + 1 : 0;
@@ -153,6 +171,7 @@ static void on_start_done(struct blx__lifecycle *state, const struct blx__lifecy
 		state->crashed = false;
 		state->unit.awaits_restart = false;
 		state->ran = true; /* it may have ended already */
+		state->started_ns = state->started_ns != 0 ? event->now_ns : 0;
 	} else {
 		doubt_address(state);
 		effects->logs_error = is_error_relevant(state, event);
@@ -280,6 +299,60 @@ static void note_end(struct blx__lifecycle *state, const struct blx__lifecycle_e
 	state->crashed = state->crashed && state->end != BLX__END_LEASE_LOST;
 }
 
+/* systemd unloads a disabled unit after a clean end, and with it the evidence of a stop. */
+static bool has_crashed(const blx_unit_status *status)
+{
+	return status->active == BLX_UNIT_HAS_FAILED && status->ended;
+}
+
+/* No package knows a command line. Only a member that has restarted takes the upgrade from the
+ * record. */
+static bool has_upgrade_stopped(const struct blx__lifecycle *state,
+	const struct blx__agent_wish *wish, bool is_just_stopped)
+{
+	if (state->end != BLX__END_OWN || wish->is_suspended || wish->transient) {
+		return false;
+	}
+	return state->ran ? is_just_stopped
+			  : state->set_up == 0 && state->start.verb == 0 &&
+				    wish->seen == BLX_SERVICE_STOPPED &&
+				    wish->cause_sum == blx__agent_cause_sum(BLX__AGENT_UPGRADING);
+}
+
+/* A package may stop a unit, replace its program, and start it. A start of the host in between runs
+ * the old program. So the host waits for a package manager that it knows. Otherwise it notes that
+ * its start may have come early. */
+static void note_upgrade(struct blx__lifecycle *state, const struct blx__lifecycle_event *event)
+{
+	const struct blx__agent_view *view = event->view;
+	const struct blx__agent_wish *wish = event->wish;
+	bool is_just_started =
+		state->started_ns != 0 &&
+		(state->start.verb != 0 || event->now_ns - state->started_ns < JUST_STARTED_NS);
+
+	if (view->is_upgrading && (is_just_started || event->now_ns < state->early_until_ns)) {
+		state->early_until_ns = event->now_ns + EARLY_NS;
+	}
+	if (view->status == NULL || view->status->active == BLX_UNIT_LOST) {
+		return;
+	}
+	if (!blx__agent_wish_is_to_run(wish) || wish->job_state != BLX__JOB_NONE ||
+		blx__unit_is_up(view->status)) {
+		state->was_stopped = false;
+		state->end = state->end == BLX__END_UPGRADE ? BLX__END_OWN : state->end;
+	} else if (blx__unit_is_down(view->status)) {
+		bool is_just_stopped = !has_crashed(view->status) &&
+				       state->end != BLX__END_LEASE_LOST &&
+				       (state->ran || wish->seen == BLX_SERVICE_RUNNING);
+
+		state->was_stopped = state->was_stopped || is_just_stopped;
+		if (view->is_upgrading && has_upgrade_stopped(state, wish, is_just_stopped)) {
+			state->end = BLX__END_UPGRADE;
+			state->upgrade_ns = event->now_ns;
+		}
+	}
+}
+
 static void note_cause(struct blx__lifecycle *state, const struct blx__lifecycle_event *event)
 {
 	if (event->wish->readiness != BLX_READINESS_NOT_READY) {
@@ -335,6 +408,21 @@ static void take_status(struct blx__poll *poll)
 	}
 }
 
+/* A unit without a main process, such as one of Type=oneshot, has only its invocation. */
+static uint32_t run_id_of(const struct blx__poll *poll)
+{
+	return poll->status->main_pid != 0 ? poll->status->main_pid : poll->view->invocation;
+}
+
+/* A run whose main process has ended is still the same run. */
+static bool is_other_run(const struct blx__poll *poll)
+{
+	int64_t noted = poll->wish->restart_pid;
+	uint32_t id = run_id_of(poll);
+
+	return id != 0 && id != noted && (noted == 0 || (id > PID_MAX) == (noted > PID_MAX));
+}
+
 /* Another process than the noted one proves the restart, unless this member knows that it has not
  * sent the call. A process that systemd has started by Restart= may have the old definition, so it
  * proves only a restart that brings no new one. */
@@ -345,8 +433,7 @@ static bool is_restart_done(const struct blx__poll *poll)
 	return digest != 0 && digest == poll->wish->restart_digest &&
 	       digest != poll->state->noted_restart && blx__poll_is_restart_due(poll) &&
 	       !blx__poll_is_calling(poll) && poll->failed == NULL && poll->status != NULL &&
-	       blx__unit_is_up(poll->status) && poll->status->main_pid != 0 &&
-	       poll->status->main_pid != poll->wish->restart_pid &&
+	       blx__unit_is_up(poll->status) && is_other_run(poll) &&
 	       (poll->status->restarts == 0 || !poll->wish->is_outdated);
 }
 
@@ -390,6 +477,7 @@ static void on_poll(struct blx__lifecycle *state, const struct blx__lifecycle_ev
 	PRE(view->wish == event->wish);
 
 	note_end(state, event);
+	note_upgrade(state, event);
 	note_cause(state, event);
 	if (view->rests || view->defers_restart || awaits_program) {
 		wish = *event->wish;
@@ -417,7 +505,7 @@ static void on_poll(struct blx__lifecycle *state, const struct blx__lifecycle_ev
 	if ((row->conditions & ~poll.conditions) == UINT32_C(1) << BLX__IF_NOTED) {
 		INVARIANT(poll.status != NULL); /* no such row covers an unknown phase */
 		effects->restart_digest = view->restart_digest;
-		effects->restart_pid = poll.status->main_pid;
+		effects->restart_pid = run_id_of(&poll);
 	}
 	effects->refuses_restart = awaits_program && view->program_error != NULL &&
 				   poll.situation.permission == BLX__PERMISSION_FULL &&

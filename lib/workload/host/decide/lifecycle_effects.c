@@ -49,6 +49,10 @@ static void report_end(const struct blx__poll *poll, struct blx__agent_step *ste
 
 	PRE(blx__unit_is_down(status));
 
+	if (poll->state->end == BLX__END_UPGRADE) {
+		report(step, BLX_SERVICE_STOPPED, BLX_REASON_UNIT_STOPPED, BLX__AGENT_UPGRADING);
+		return;
+	}
 	/* Neither is a failure of the unit. A failed unit would stay so until a reboot. */
 	if (poll->state->end == BLX__END_LEASE_LOST) {
 		report(step, BLX_SERVICE_STOPPED, BLX_REASON_UNIT_STOPPED,
@@ -147,6 +151,8 @@ static int verb_of(const struct blx__poll *poll, enum blx__action action)
 	case BLX__DO_RESTART: /* a VM's driver restarts only a guest that runs */
 		return poll->wish->vm && !blx__unit_is_up(poll->status) ? BLX_UNIT_START
 									: BLX_UNIT_RESTART;
+	case BLX__DO_KILL:
+		return BLX_UNIT_KILL;
 	case BLX__DO_STOP: /* a kill would leave the units around one that is down */
 		return poll->state->stop_failed && !blx__unit_is_down(poll->status) ? BLX_UNIT_KILL
 										    : BLX_UNIT_STOP;

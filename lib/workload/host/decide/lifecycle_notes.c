@@ -51,7 +51,7 @@ static void note_late_stop(const struct blx__poll *poll, struct blx__agent_step 
 {
 	static const char text[] = "cannot start, because its last run has not stopped in time";
 	const struct blx__agent_wish *wish = poll->wish;
-	uint64_t limit_ns = 2 * (uint64_t)wish->stop_ms * BLX__NS_PER_MS;
+	uint64_t limit_ns = 2 * (uint64_t)blx__agent_planned_stop_ms(wish) * BLX__NS_PER_MS;
 	bool is_noted = wish->cause_sum == blx__agent_cause_sum(text);
 	bool is_late = poll->status->active == BLX_UNIT_DEACTIVATING &&
 		       (is_noted || poll->state->stop_failed ||

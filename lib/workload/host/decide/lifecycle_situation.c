@@ -232,6 +232,16 @@ static bool is_unloadable(const struct blx__poll *poll)
 	       wish->failures >= UNLOADABLE_FAILURES;
 }
 
+/* A guest does not lose its memory for a new hypervisor. */
+static bool is_outdated(const struct blx__poll *poll)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+
+	return poll->view->is_replaced && !poll->view->is_upgrading &&
+	       poll->now_ns < poll->state->early_until_ns && !wish->is_suspended && !wish->vm &&
+	       !wish->migrating && wish->job_state == BLX__JOB_NONE;
+}
+
 static enum blx__unit_phase phase_of_up(const struct blx__poll *poll)
 {
 	enum blx__check_verdict health = poll->view->health;
@@ -243,7 +253,7 @@ static enum blx__unit_phase phase_of_up(const struct blx__poll *poll)
 		return BLX__UNIT_IS_NO_ADDRESS;
 	}
 	if (poll->wish->is_suspended || !blx__check_has_given_up(health)) {
-		return BLX__UNIT_IS_RUNNING;
+		return is_outdated(poll) ? BLX__UNIT_IS_OUTDATED : BLX__UNIT_IS_RUNNING;
 	}
 	return health == BLX__CHECK_GAVE_UP ? BLX__UNIT_IS_FAILING : BLX__UNIT_IS_UNHEALTHY;
 }
@@ -265,6 +275,20 @@ static bool is_in_last_stop(const struct blx__poll *poll)
 
 	return poll->status->active == BLX_UNIT_DEACTIVATING && !blx__poll_is_set_up(poll) &&
 	       (poll->state->stop_failed || (wish->shared && wish->seen == BLX_SERVICE_UNKNOWN));
+}
+
+/* A member that has restarted knows of a restart from the record: an operator has asked for one, or
+ * a failure is followed by one. A stop by another program has only the unit's own timeouts. */
+static bool hangs_in_restart(const struct blx__poll *poll)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+	uint64_t limit_ns = (uint64_t)blx__agent_stop_limit_ms(wish) * BLX__NS_PER_MS;
+
+	return wish->shared && !wish->vm && !wish->is_workload && blx__agent_wish_is_to_run(wish) &&
+	       wish->job_state == BLX__JOB_NONE && poll->status->active == BLX_UNIT_DEACTIVATING &&
+	       poll->now_ns - poll->state->stopping_ns >= limit_ns &&
+	       (poll->state->start.verb == BLX_UNIT_RESTART || blx__poll_is_restart_due(poll) ||
+		       (wish->seen == BLX_SERVICE_FAILED && !wish->is_suspended));
 }
 
 static enum blx__unit_phase phase_in_between(const struct blx__poll *poll)
@@ -300,10 +324,13 @@ static enum blx__unit_phase phase_of(const struct blx__poll *poll)
 		return blx__poll_is_calling(poll) ? BLX__UNIT_IS_PREPARING : phase_of_down(poll);
 	}
 	if (blx__poll_is_calling(poll)) {
-		return BLX__UNIT_IS_STARTING;
+		return hangs_in_restart(poll) ? BLX__UNIT_IS_HUNG : BLX__UNIT_IS_STARTING;
 	}
 	if (has_other_template(poll) || is_in_last_stop(poll)) {
 		return BLX__UNIT_IS_STALE;
+	}
+	if (hangs_in_restart(poll)) {
+		return BLX__UNIT_IS_HUNG;
 	}
 	return blx__unit_is_up(status) ? phase_of_up(poll) : phase_in_between(poll);
 }

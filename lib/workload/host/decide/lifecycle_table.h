@@ -141,8 +141,8 @@ enum blx__action {
 	BLX__DO_REPORT_RUNNING, /* report Running, which also answers a restart */
 	BLX__DO_REPORT_STOPPED, /* report Stopped */
 	BLX__DO_REPORT_END,     /* report Stopped or Failed with the cause. It counts as a failure
-				 * unless a lost lease, a reboot, an upgrade or a stop in maintenance
-				 * caused it */
+				 * unless a lost lease, a reboot, an upgrade or a stop in
+				 * maintenance caused it */
 	BLX__DO_REPORT_ERROR,   /* report Failed, with the error of the start */
 	BLX__DO_REPORT_CRASH,   /* report Failed, and that systemd restarts the unit */
 	BLX__DO_REPORT_CHECK,   /* report Failed, with the cause from the check */

@@ -104,6 +104,7 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 	if (!call->was_up || (error->code == 0 && unit->verb == BLX_UNIT_RESTART)) {
 		entry->started_with = blx__service_command_digest(call->service);
 		entry->inputs.started = call->sources_digest;
+		entry->next_stop.run_ms = call->setup.stop_timeout_ms;
 		blx__agent_delivery_start(entry, call->service->program.sha256);
 		entry->inputs.is_known = true;
 		blx__agent_files_started(entry);
@@ -236,7 +237,10 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree,
 				.has_address = call->setup.address != NULL,
 				.is_covered = blx__agent_covers(entry)}},
 		NULL);
-	call_begin(entry, call, verb, START_TIMEOUT_MS);
+	call_begin(entry, call, verb,
+		START_TIMEOUT_MS + (uint32_t)(verb == BLX_UNIT_RESTART
+						      ? blx__agent_stop_limit_ms(&entry->wish)
+						      : 0));
 	entry->driver->start(call, tree);
 }
 
@@ -504,6 +508,11 @@ static void view_of(
 		.has_former_unit = entry->has_former_unit,
 		.is_unbound = entry->watching && entry->watch.stays,
 		.copy_digest = entry->watch.copy_digest,
+		.invocation = entry->watch.run.invocation,
+		.is_upgrading = entry->watch.run.is_upgrading,
+		.is_replaced = entry->watch.run.replaced[0] != '\0',
+		.awaits_dependents = entry->next_stop.awaits_dependents,
+		.awaits_timeout = entry->next_stop.awaits_timeout,
 		.residue = entry->driver->is_tidy(entry) ? BLX__RESIDUE_NONE : BLX__RESIDUE_UNITS};
 	if (entry->has_no_manager && !blx__agent_is_answered(entry)) {
 		view->status = &inactive;
@@ -588,6 +597,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 	step.is_readiness = step.is_readiness && has_host_reports(tree);
 	if (step.finds_restart_done) {
 		entry->started_with = entry->wish.command;
+		entry->next_stop.run_ms = entry->wish.stop_ms;
 		blx__agent_delivery_start(entry, entry->delivery.defined);
 		entry->inputs.started = blx__agent_inputs_digest(entry, tree);
 		entry->inputs.is_known = true;
