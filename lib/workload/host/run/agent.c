@@ -13,6 +13,8 @@
 #include "workload/host/run/agent_user.h"
 #include "workload/host/run/agent_evidence.h"
 #include "workload/host/run/agent_programs.h"
+#include "workload/host/run/agent_stops.h"
+#include "workload/host/run/stop_plans.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -94,6 +96,7 @@ void blx__agent_finish(struct blx__agent *agent)
 		entry_destroy(entry);
 	}
 	blx__agent_tidy_finish(agent);
+	blx__stop_plans_finish(agent);
 	blx__agent_programs_finish(agent);
 	blx__agent_index_finish(&agent->index);
 	blx__mark_finish(&agent->mark);
@@ -486,6 +489,7 @@ static void act(struct blx__agent *agent, const struct blx__tree *tree)
 
 	blx__agent_ports_follow(agent, tree);
 	blx__agent_programs_poll(agent, tree);
+	blx__agent_stops_follow(agent, tree);
 	blx__agent_foreach_awake (entry, agent) {
 		if (blx__agent_wish_is_to_run(&entry->wish) || entry->wish.receiving) {
 			entry->was_used = true;

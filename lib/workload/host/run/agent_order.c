@@ -84,6 +84,18 @@ static bool read_names(struct blx__agent_entry *entry, const struct blx__tree *t
 	return entry->after->revision == entry->revision;
 }
 
+const char (*blx__agent_after_names(struct blx__agent_entry *entry, const struct blx__tree *tree,
+	size_t *ret_count))[BLX_NAME_SIZE]
+{
+	const struct blx__agent_after *after = read_names(entry, tree) ? entry->after : NULL;
+
+	if (after == NULL) {
+		return NULL;
+	}
+	*ret_count = after->count;
+	return after->names;
+}
+
 void blx__agent_keep_order(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_step *step)
 {

@@ -12,6 +12,7 @@ lib_host = static_library('blx-host',
     'agent_data.c', 'data_survey.c', 'driver_data.c', 'helper_socket.c',
     'boot.c', 'shutdown_delay.c', 'steward.c', 'steward_boot.c', 'steward_drivers.c',
     'agent_evidence.c', 'steward_attest.c', 'steward_list.c', 'steward_status.c', 'steward_v5.c',
+    'agent_stops.c', 'stop_plans.c',
     'workload_records.c', 'workload_run.c', 'workloads.c'),
   dependencies: [dep_jansson, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

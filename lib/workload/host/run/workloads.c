@@ -609,6 +609,14 @@ static bool op_tidy(struct blx__units *units, struct blx__unit_call *call)
 	return host != NULL && host->ops->tidy != NULL && host->ops->tidy(host, call);
 }
 
+static bool op_prepare_stop(struct blx__units *units, struct blx__unit_call *call)
+{
+	struct blx__units *host = host_units_for(units, call->manager);
+
+	return host != NULL && host->ops->prepare_stop != NULL &&
+	       host->ops->prepare_stop(host, call);
+}
+
 static const char *op_list_fault(struct blx__units *units)
 {
 	struct blx__units *host = table_of(units)->host_units;
@@ -669,6 +677,7 @@ void blx__workloads_init(
 		.hold = op_hold,
 		.found = op_found,
 		.tidy = op_tidy,
+		.prepare_stop = op_prepare_stop,
 		.list_fault = op_list_fault,
 		.list_rules = op_list_rules,
 		.close = op_close};
