@@ -7,6 +7,7 @@
 #include "workload/host/run/workload_records.h"
 #include "workload/host/run/workloads.h"
 #include "store/record/table/names.h"
+#include "systemd/units/release_time.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -47,6 +48,7 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 		probe->is_down = !status->job && (status->active == BLX_UNIT_INACTIVE ||
 							 status->active == BLX_UNIT_HAS_FAILED);
 		probe->was_up = probe->was_up || blx__unit_is_up(status);
+		probe->restarts = probe->restarts || strcmp(status->sub, BLX__SUB_RESTARTS) == 0;
 	}
 	agent->ops->wake(agent->data);
 }
@@ -145,6 +147,7 @@ void blx__shutdown_init(struct blx__shutdown *shutdown, struct blx__agent *agent
 	shutdown->agent = agent;
 	agent->watches_shutdown = true;
 	probe_init(&shutdown->target, shutdown, TARGET);
+	probe_init(&shutdown->member, shutdown, BLX__MEMBER_UNIT);
 }
 
 void blx__shutdown_watch(struct blx__shutdown *shutdown)
@@ -198,34 +201,67 @@ static bool is_awaited(
 	       !entry->wish.is_suspended;
 }
 
-/* Returns the longest stop timeout of the awaited services, in ms; 0: there are none. */
-static int64_t awaited_ms(struct blx__shutdown *shutdown, uint64_t now)
+/* Returns whether the end of the lease could reset the host for this unit. */
+static bool risks_reset(const struct blx__agent_entry *entry)
 {
-	struct blx__list *at;
-	int64_t longest = 0;
+	const struct blx__unit_parts *parts = &entry->watch.parts;
 
-	blx__list_foreach (at, &shutdown->agent->entries) {
-		if (entry_of(at)->wish.stop_ms > longest &&
-			is_awaited(shutdown, entry_of(at), now)) {
-			longest = entry_of(at)->wish.stop_ms;
-		}
-	}
-	return longest;
+	return blx__data_risks_late_writes((enum blx__data_kind)parts->data_kind) &&
+	       !parts->allow_late_writes && !blx__agent_is_down(entry);
 }
 
-/* Returns why the handover cannot be completed; NULL: it still can. */
+/* The time of a unit counts from the stop of its dependents. */
+static uint64_t deadline_of(
+	const struct blx__shutdown *shutdown, const struct blx__agent_entry *entry)
+{
+	uint64_t queued_ns = entry->next_stop.queued_ns;
+
+	return (queued_ns > shutdown->began_ns ? queued_ns : shutdown->began_ns) +
+	       blx__shutdown_limit_ns(blx__agent_planned_stop_ms(&entry->wish)) +
+	       (risks_reset(entry) ? BLX__RELEASE_NS : 0);
+}
+
+/* The services that wait for this host. */
+struct awaited {
+	bool has_any;
+	bool risks_reset;
+	uint64_t deadline_ns; /* of the last one */
+};
+
+static struct awaited awaited_of(struct blx__shutdown *shutdown, uint64_t now)
+{
+	struct awaited awaited = {.deadline_ns = shutdown->began_ns + blx__shutdown_limit_ns(0)};
+	struct blx__list *at;
+
+	blx__list_foreach (at, &shutdown->agent->entries) {
+		if (is_awaited(shutdown, entry_of(at), now)) {
+			uint64_t deadline_ns = deadline_of(shutdown, entry_of(at));
+
+			awaited.has_any = true;
+			awaited.risks_reset = awaited.risks_reset || risks_reset(entry_of(at));
+			if (deadline_ns > awaited.deadline_ns) {
+				awaited.deadline_ns = deadline_ns;
+			}
+		}
+	}
+	return awaited;
+}
+
+/* Returns why the handover cannot be completed; NULL: it still can. To give up ends the renewals,
+ * so a host that risks a reset waits for a leader as long as it has its lease. */
 static const char *obstacle_of(const struct blx__shutdown *shutdown,
-	const struct blx__shutdown_view *view, int64_t stop_ms, uint64_t now)
+	const struct blx__shutdown_view *view, struct awaited awaited, uint64_t now)
 {
 	uint64_t alone_ns = now - shutdown->connected_ns;
 
 	if (!view->can_announce) {
 		return "the cluster version is below 4";
 	}
-	if (alone_ns >= PATIENCE_NS && alone_ns >= ELECTIONS * view->election_ns) {
+	if (alone_ns >= PATIENCE_NS && alone_ns >= ELECTIONS * view->election_ns &&
+		!(awaited.risks_reset && shutdown->agent->lease_until_ns > now)) {
 		return "the host has no leader, or no lease";
 	}
-	if (now - shutdown->began_ns >= blx__shutdown_limit_ns(stop_ms)) {
+	if (now >= awaited.deadline_ns) {
 		return "they have not stopped in time";
 	}
 	return NULL;
@@ -237,17 +273,17 @@ static bool is_handing_over(
 	struct blx__shutdown *shutdown, const struct blx__shutdown_view *view, uint64_t now)
 {
 	const struct blx__agent *agent = shutdown->agent;
-	int64_t stop_ms = awaited_ms(shutdown, now);
-	const char *obstacle = obstacle_of(shutdown, view, stop_ms, now);
+	struct awaited awaited = awaited_of(shutdown, now);
+	const char *obstacle = obstacle_of(shutdown, view, awaited, now);
 
 	shutdown->is_given_up = obstacle != NULL;
-	if (obstacle != NULL && stop_ms > 0) {
+	if (obstacle != NULL && awaited.has_any) {
 		blx__log(BLX__LOG_WARN, "agent", "%s: leaves what it runs to a failover: %s",
 			agent->node, obstacle);
 	}
 	return obstacle == NULL &&
-	       (stop_ms > 0 || view->announced_at == 0 || agent->revision < view->announced_at ||
-		       agent->shards.has_doubts);
+	       (awaited.has_any || view->announced_at == 0 ||
+		       agent->revision < view->announced_at || agent->shards.has_doubts);
 }
 
 static bool is_vote_needed(
@@ -350,7 +386,7 @@ static bool end_boot(
 		if (is_silent(shutdown, entry, now) ||
 			(entry->wish.is_workload && blx__agent_is_answered(entry) &&
 				!blx__agent_is_down(entry)) ||
-			now - shutdown->began_ns >= blx__shutdown_limit_ns(entry->wish.stop_ms)) {
+			now >= deadline_of(shutdown, entry)) {
 			return false;
 		}
 		has_units = true;
@@ -376,6 +412,42 @@ static bool retire(
 	return agent->is_retired && !agent->ending && end_boot(shutdown, view, now);
 }
 
+/* ---- a restart of the member ------------------------------------------------------ */
+
+/* Returns whether a unit would stop if the next member needed more than a short lease. */
+static bool needs_longer_lease(const struct blx__shutdown *shutdown)
+{
+	const struct blx__agent *agent = shutdown->agent;
+	struct blx__list *at;
+
+	if (agent->lease_ns >= BLX__RESTART_LEASE_NS || agent->shuts_down || is_leaving(shutdown) ||
+		!blx__agent_is_licensed(agent)) {
+		return false;
+	}
+	blx__list_foreach (at, &agent->entries) {
+		if (entry_of(at)->is_held && !entry_of(at)->wish.is_workload) {
+			return true;
+		}
+	}
+	return false;
+}
+
+bool blx__shutdown_awaits_restart(const struct blx__shutdown *shutdown)
+{
+	return shutdown->member.restarts;
+}
+
+/* Returns whether the member's stop waits until the guard has that lease. Any other stop keeps the
+ * usual one, and so the usual time of a failover. */
+static bool prepares_restart(const struct blx__shutdown *shutdown, uint64_t now)
+{
+	const struct blx__shutdown_probe *member = &shutdown->member;
+
+	return member->is_watched && (!member->is_answered || member->restarts) &&
+	       shutdown->agent->held_until_ns < shutdown->began_ns + BLX__RESTART_LEASE_NS &&
+	       blx__agent_is_licensed(shutdown->agent) && now - shutdown->began_ns < PATIENCE_NS;
+}
+
 /* ---- each step ------------------------------------------------------------------- */
 
 bool blx__shutdown_is_asked(const struct blx__shutdown *shutdown)
@@ -394,6 +466,9 @@ void blx__shutdown_step(struct blx__shutdown *shutdown, const struct blx__shutdo
 		shutdown->began_ns = now;
 		shutdown->connected_ns = now;
 		probe_watch(&shutdown->target);
+		if (needs_longer_lease(shutdown)) {
+			probe_watch(&shutdown->member);
+		}
 	}
 	if (view->has_leader && blx__agent_is_licensed(agent)) {
 		shutdown->connected_ns = now;
@@ -407,7 +482,8 @@ void blx__shutdown_step(struct blx__shutdown *shutdown, const struct blx__shutdo
 	if (is_leaving(shutdown) && !agent->is_retired) {
 		waits = is_leave_pending(shutdown, view, waits, now);
 	}
-	if (waits || retire(shutdown, view, now)) {
+	if (waits || retire(shutdown, view, now) ||
+		(view->has_leader && prepares_restart(shutdown, now))) {
 		atomic_store(&shutdown->wait_until_ns, now + ANSWER_NS);
 	} else if (!shutdown->target.is_down || shutdown->target.is_answered ||
 		   !shutdown->target.is_watched || is_leaving(shutdown)) {

@@ -201,6 +201,9 @@ static bool read_setting(struct blx__steward *steward)
 		lease_ns = blx__failover_times_of(blx__image_tree(image)).lease_ns;
 		blx__image_unref(image);
 	}
+	if (blx__shutdown_awaits_restart(&steward->shutdown) && min_ns < BLX__RESTART_LEASE_NS) {
+		min_ns = BLX__RESTART_LEASE_NS;
+	}
 	lease_ns = lease_ns > min_ns ? lease_ns : min_ns;
 	steward->length.set_ns = lease_ns < max_ns ? lease_ns : max_ns;
 	POST(steward->length.set_ns > 0);
@@ -233,7 +236,8 @@ static void read_lease(struct blx__steward *steward)
 {
 	uint64_t election_ns = blx__group_timeout_ns(steward->group);
 
-	if (steward->lease_due || steward->election_ns != election_ns) {
+	if (steward->lease_due || steward->election_ns != election_ns ||
+		blx__shutdown_awaits_restart(&steward->shutdown)) {
 		bool is_set = read_setting(steward);
 
 		steward->election_ns = election_ns;
@@ -415,7 +419,9 @@ static void renew(struct blx__steward *steward)
 	due = facts.is_resuming || blx__steward_v5_retracts(steward) ||
 	      now - steward->sent_ns >= lease_ns / ASKS_A_LEASE ||
 	      steward->length.renewed_ns + steward->length.granted_ns < now + lease_ns / 2;
-	steward->agent.lease_ns = lease_ns;
+	/* Until the first lease, that of the previous process counts, which may be longer. */
+	steward->agent.lease_ns =
+		steward->length.granted_ns == 0 ? steward->length.recorded_ns : lease_ns;
 	steward->is_claiming = blx__steward_awaits_claim(steward);
 	if (lease_ns != 0 && due && !steward->keeping && !steward->is_claiming &&
 		!steward->agent.is_retired && blx__lease_may_renew(&facts)) {

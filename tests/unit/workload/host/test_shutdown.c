@@ -16,6 +16,7 @@ static struct blx__shutdown handover;
 static struct {
 	struct blx__unit_watch *unit;
 	struct blx__unit_watch *target;
+	struct blx__unit_watch *member;
 	unsigned target_watches;
 	struct blx__unit_call *call;
 	int hold_code;
@@ -31,6 +32,8 @@ static int fake_watch(struct blx__units *units, struct blx__unit_watch *watch, b
 	if (strcmp(watch->unit, "shutdown.target") == 0) {
 		fake.target = watch;
 		fake.target_watches++;
+	} else if (strcmp(watch->unit, BLX__MEMBER_UNIT) == 0) {
+		fake.member = watch;
 	} else if (strcmp(watch->unit, "sum.service") == 0) {
 		fake.unit = watch;
 	}
@@ -258,4 +261,48 @@ Test(stop_of_member, it_waits_for_a_slow_loop_but_not_for_one_that_hangs)
 	cr_assert(waits_after(1));
 	cr_assert(blx__shutdown_delays_stop(&handover, fleet.now_ns + 10 * FLEET_S));
 	cr_assert_not(blx__shutdown_delays_stop(&handover, fleet.now_ns + 15 * FLEET_S));
+}
+
+/* The fake never answers a stop, so the unit is still there after its 20 s. */
+Test(stop_of_member, it_gives_up_on_a_unit_that_does_not_stop)
+{
+	run("", BLX_UNIT_INACTIVE);
+	tell(fake.target, BLX_UNIT_INACTIVE, true);
+	cr_assert(waits_after(19));
+	cr_assert_not(waits_after(3));
+}
+
+Test(stop_of_member, it_keeps_the_lease_for_five_minutes_if_its_end_could_reset_the_host)
+{
+	run("", BLX_UNIT_INACTIVE);
+	fake.unit->parts.data_kind = BLX__DATA_DRBD;
+	tell(fake.target, BLX_UNIT_INACTIVE, true);
+	cr_assert(waits_after(315));
+	cr_assert_not(waits_after(7));
+}
+
+static void stop_with_job(const char *sub)
+{
+	blx_unit_status status = {.size = sizeof status, .active = BLX_UNIT_DEACTIVATING, .job = 1};
+
+	run("", BLX_UNIT_INACTIVE);
+	host.agent.lease_ns = FLEET_S;
+	cr_assert(waits_after(1));
+	tell(fake.target, BLX_UNIT_INACTIVE, false);
+	(void)snprintf(status.sub, sizeof status.sub, "%s", sub);
+	fake.member->changed(fake.member, &status);
+}
+
+Test(stop_of_member, a_restart_asks_for_a_longer_lease)
+{
+	stop_with_job(BLX__SUB_RESTARTS);
+	cr_assert(blx__shutdown_awaits_restart(&handover));
+	cr_assert_not(waits_after(4));
+}
+
+Test(stop_of_member, another_stop_keeps_the_short_lease)
+{
+	stop_with_job("stop-sigterm");
+	cr_assert_not(blx__shutdown_awaits_restart(&handover));
+	cr_assert_not(waits_after(1));
 }
