@@ -102,10 +102,6 @@ static int write_fields(
 	if (call == blx_deployment_set && json_is_object(json_object_get(fields, "ports"))) {
 		ports_warn_of_deployment(ctx);
 	}
-	if (version > 1 && json_object_get(diff, "stop_timeout") != NULL) {
-		hint(ctx, "blixard: running copies keep the old stop timeout, and are killed after "
-			  "it");
-	}
 	if (opt_flag(&ctx->args, OPT_WAIT)) {
 		wait_for(ctx, version);
 	}

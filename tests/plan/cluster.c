@@ -189,7 +189,14 @@ static int op_list_rules(struct blx__units *units, struct blx__list_rules *ret_r
 	return 0;
 }
 
+static bool op_prepare_stop(struct blx__units *units, struct blx__unit_call *call)
+{
+	op_call(units, call);
+	return true;
+}
+
 static const struct blx__units_ops units_ops = {.call = op_call,
+	.prepare_stop = op_prepare_stop,
 	.list_rules = op_list_rules,
 	.watch = op_watch,
 	.unwatch = op_unwatch,
@@ -253,12 +260,29 @@ static void probe(const struct unit *unit, blx_error *error)
 	}
 }
 
+static void prepare_stop(struct unit *unit, const struct blx__unit_setup *setup)
+{
+	unit->raised_ms = setup->stop_timeout_ms;
+	unit->stops_before[0] = '\0';
+	for (size_t i = 0; setup->argv != NULL && setup->argv[i] != NULL; i++) {
+		size_t len = strlen(unit->stops_before);
+
+		(void)snprintf(unit->stops_before + len, sizeof unit->stops_before - len, " %.60s",
+			setup->argv[i]);
+	}
+}
+
 static void perform(const struct host *host, struct unit *unit, struct blx__unit_call *call)
 {
 	blx_error error = BLX_ERROR_INIT;
 
+	if (call->verb == BLX_UNIT_STOP || call->verb == BLX_UNIT_RESTART) {
+		unit->raised_at_stop_ms = unit->raised_ms;
+	}
 	if (unit->fault == CLUSTER_BUS_IS_AWAY) {
 		error.code = BLX_ECONNECT;
+	} else if (call->verb == BLX__UNIT_PREPARE_STOP) {
+		prepare_stop(unit, call->setup);
 	} else if (call->verb == BLX__UNIT_CHECK) {
 		probe(unit, &error);
 	} else if (call->verb == BLX__UNIT_PREPARE) {
@@ -295,6 +319,13 @@ static void tell(const struct unit *unit)
 	if (unit->has_parts_up && !unit->is_held &&
 		(status.active == BLX_UNIT_INACTIVE || status.active == BLX_UNIT_HAS_FAILED)) {
 		status.active = BLX_UNIT_DEACTIVATING;
+	}
+	status.ended = status.active == BLX_UNIT_HAS_FAILED;
+	unit->watch->run.replaced[0] = '\0';
+	if (status.active == BLX_UNIT_ACTIVE && status.main_pid != 0 &&
+		status.main_pid == unit->replaced_pid) {
+		(void)snprintf(unit->watch->run.replaced, BLX__REPLACED_SIZE, "/usr/bin/%.*s",
+			(int)strcspn(unit->name, "."), unit->name);
 	}
 	unit->watch->fence_floor_ms = 10;
 	unit->watch->copy_digest = unit->copy_digest;
@@ -467,6 +498,7 @@ static void units_step(struct host *host)
 			unit->watch->is_gate_pending =
 				unit->watch->gated && unit->fault == CLUSTER_RELOADS_NOT;
 			unit->watch->stays = unit->stays;
+			unit->watch->run.is_upgrading = host->is_upgrading;
 			unit->watch->lacks = lacks_of(host, unit->watch);
 			tell(unit);
 		}

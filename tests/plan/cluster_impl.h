@@ -45,6 +45,12 @@ struct unit {
 	uint16_t port; /* in the first variable BLIXARD_PORT_* of its process; 0: none */
 	char started_with[BLX__DETAIL_MAX]; /* program and stop timeout of its process */
 
+	/* stops.c */
+	uint32_t replaced_pid;              /* of the process whose program was replaced */
+	uint32_t raised_ms;                 /* these two by BLX__UNIT_PREPARE_STOP */
+	char stops_before[BLX__DETAIL_MAX]; /* each unit after a space */
+	uint32_t raised_at_stop_ms;         /* when its last stop or restart began */
+
 	/* files.c */
 	char files[FILES_SIZE];
 	unsigned updates;
@@ -79,6 +85,7 @@ struct host {
 	bool is_outdated; /* its member takes its replica for that */
 	bool lacks_carrier;
 	bool lacks_link;
+	bool is_upgrading;
 	uint64_t holder; /* of its last hold */
 	unsigned list_changes;
 	char lacked_program[BLX_NAME_SIZE]; /* empty: none */

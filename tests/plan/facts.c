@@ -5,6 +5,7 @@
 #include "copies.h"
 #include "inputs.h"
 #include "ports.h"
+#include "stops.h"
 #include "programs.h"
 #include "store/record/service/leftovers.h"
 #include "store/record/service/definition.h"
@@ -514,6 +515,9 @@ const struct fact facts[] = {
 	{"the directory * on * has * writes", data_dir_has_writes},
 	{"the directory * on * is *", data_dir_has_state},
 	{"the directory * on * has the serial *", data_dir_has_serial},
+	{"* stops before nothing on *", stop_precedes_nothing},
+	{"* stops before * on *", stop_precedes},
+	{"* was stopped with a raised timeout of * ms on *", stop_has_timeout},
 	{"* listens at * on *", ports_listens},
 	{"* has the arguments * on *", ports_has_args}, /* with commas between them */
 	{"all records have the ports of their processes", ports_are_published},

@@ -13,6 +13,7 @@
 #include "files.h"
 #include "inputs.h"
 #include "ports.h"
+#include "stops.h"
 #include "period.h"
 #include "programs.h"
 #include "store/record/service/unit_report.h"
@@ -753,6 +754,10 @@ static const struct script_command phrases[] = {
 	{"when the record of * says ...", write_record},
 	{"when the node record of * says ...", write_node},
 	{"when the member of * has the address *", set_node_address},
+	{"when an upgrade begins on *", upgrade_begin},
+	{"when the upgrade on * ends", upgrade_end},
+	{"when * is stopped by hand on *", stop_by_hand},
+	{"when the program of * is replaced on *", upgrade_replace},
 	{"when * crashes", crash},
 	{"when * crashes on *", crash_on},
 	{"when an operator starts *", start},

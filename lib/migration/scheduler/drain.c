@@ -9,6 +9,8 @@
 #include "workload/leader/decide/colocation/members.h"
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/place/service.h"
+#include "workload/leader/decide/scene/scene_index.h"
+#include "workload/leader/decide/stop_order.h"
 #include "placement/place.h"
 #include "store/kv/slots.h"
 #include "store/record/service/data_move.h"
@@ -234,6 +236,34 @@ const char *blx__drain_obstacle(struct blx__scene *scene, const struct blx__scen
 				 : "fits on no other node";
 }
 
+/* A dependent that cannot leave keeps nothing on the node. One that migrates may need the others
+ * until it is ready at its target. */
+static bool will_leave(
+	struct blx__scene *scene, const struct blx__scene_service *service, const char *node)
+{
+	const struct blx__scene_deployment *deployment =
+		blx__scene_has_deployment(service) ? blx__scene_deployment_of(scene, service)
+						   : NULL;
+	const struct blx__scene_migration *migration =
+		blx__roll_find(&scene->rolls[BLX__SCENE_MIGRATIONS], service->migration);
+
+	if (migration != NULL) {
+		return strcmp(migration->record.from, node) == 0;
+	}
+	if (strcmp(service->seen_node, node) != 0 || blx__scene_has_ended(service) ||
+		service->reason == BLX_REASON_STOP_FAILED) {
+		return false;
+	}
+	if (strcmp(service->owner, node) != 0 || service->wanted != BLX_SERVICE_RUNNING ||
+		service->is_withdrawn || blx__colocation_is_migrating(scene, service)) {
+		return true;
+	}
+	if (deployment != NULL) {
+		return !deployment->is_waiting && !service->is_suspended;
+	}
+	return can_migrate(service) && blx__drain_obstacle(scene, service) == NULL;
+}
+
 void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves)
 {
 	const struct blx__scene_service *service = NULL;
@@ -250,7 +280,8 @@ void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves)
 		service = NULL;
 		while (count < scene->drain_parallel && !blx__moves_full(moves) &&
 			(service = next_to_leave(scene, node->name, service)) != NULL) {
-			count += blx__plan_migration(scene, moves, service, "drain");
+			count += !blx__awaits_dependent(scene, service, will_leave) &&
+				 blx__plan_migration(scene, moves, service, "drain");
 		}
 	}
 }

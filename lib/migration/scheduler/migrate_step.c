@@ -127,6 +127,37 @@ void blx__migration_set_error(struct blx__migration_step *step, int reason, cons
 	}
 }
 
+/* A host kills a unit after twice its stop timeout and 5 s, and then reports the stop. */
+#define STOP_SLACK_MS 15000
+
+/* Returns the time that the service may take to stop. 0: it cannot be read. */
+static int64_t stop_limit_ms(const struct blx__scene *scene, const char *name)
+{
+	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
+	uint64_t revision;
+
+	if (service == NULL ||
+		blx__scene_read(scene, BLX_RECORD_SERVICE, name, service, &revision) != 0) {
+		return 0;
+	}
+	blx__free(service->extra);
+	return STOP_SLACK_MS + 2 * (service->stop_timeout > service->stop_agreed
+						   ? service->stop_timeout
+						   : service->stop_agreed);
+}
+
+static bool may_still_stop(const struct blx__migration_step *step)
+{
+	const struct blx__migration *record = &step->seen->record;
+	int64_t lasts_ms = (step->scene->time_ns - record->state_at) / BLX__NS_PER_MS;
+	bool may = lasts_ms < stop_limit_ms(step->scene, record->service);
+
+	for (size_t i = 0; !may && i < record->services_count; i++) {
+		may = lasts_ms < stop_limit_ms(step->scene, record->services[i]);
+	}
+	return may;
+}
+
 bool blx__migration_is_late(const struct blx__migration_step *step, int64_t grace_ms)
 {
 	const struct blx__migration *record = &step->seen->record;
@@ -141,7 +172,9 @@ bool blx__migration_is_late(const struct blx__migration_step *step, int64_t grac
 	} else if (record->state == BLX_MIGRATION_STARTING && record->timeout == 0) {
 		timeout_ms += grace_ms;
 	}
-	return step->scene->time_ns - record->state_at >= timeout_ms * BLX__NS_PER_MS;
+	return step->scene->time_ns - record->state_at >= timeout_ms * BLX__NS_PER_MS &&
+	       !(record->state == BLX_MIGRATION_STOPPING && record->timeout == 0 &&
+		       may_still_stop(step));
 }
 
 /* A migration of the leader loses its purpose. */

@@ -12,6 +12,7 @@
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/gates.h"
 #include "workload/leader/decide/stay.h"
+#include "workload/leader/decide/stop_order.h"
 #include "placement/order.h"
 #include "store/record/service/explanation.h"
 
@@ -290,6 +291,15 @@ static bool keeps_answering(struct blx__scene *scene, const struct blx__scene_se
 	       (service->copy_digest != 0 || !has_another_place(scene, service));
 }
 
+/* A host keeps the order among the services that it has lost, so it must lose the dependents first.
+ */
+static bool leaves_at_deadline(
+	struct blx__scene *scene, const struct blx__scene_service *service, const char *node)
+{
+	return strcmp(service->owner, node) == 0 && !service->is_suspended &&
+	       service->migration[0] == '\0' && blx__scene_is_managed(service);
+}
+
 static void look_at_owned(struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves, struct needs *needs)
 {
@@ -339,7 +349,8 @@ static void look_at_owned(struct blx__scene *scene, const struct blx__scene_serv
 		   has_another_place(scene, service)) {
 		revoke(scene, service, moves, BLX_REASON_NODE_DRAINED, "its node is drained");
 	} else if (node->draining && node->drain_deadline != 0 &&
-		   scene->time_ns >= node->drain_deadline) {
+		   scene->time_ns >= node->drain_deadline &&
+		   !blx__awaits_dependent(scene, service, leaves_at_deadline)) {
 		revoke(scene, service, moves, BLX_REASON_NODE_DRAINED,
 			"the deadline of the node's drain has passed: stopped, waiting for another "
 			"node");

@@ -24,6 +24,7 @@
 #include "store/record/service/host_id.h"
 #include "store/record/service/outcome.h"
 #include "store/record/rule/foreign_keys.h"
+#include "workload/leader/decide/stop_order.h"
 
 #include <string.h>
 
@@ -103,6 +104,10 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->priority = from->priority;
 	to->stop_agreed = blx__stop_agreed_ms(from);
 	to->fence_ms = blx__service_half_fence_ms(from);
+	to->after_mask = 0;
+	for (size_t i = 0; i < from->after_count; i++) {
+		to->after_mask |= blx__after_bit(from->after[i]);
+	}
 	to->left_count = from->left_count;
 	to->cpu = from->cpu;
 	to->memory = from->memory;

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What stories do with packages, and say of the way in which units are to stop. */
+#ifndef BLX_TESTS_PLAN_STOPS_H
+#define BLX_TESTS_PLAN_STOPS_H
+
+#include <stdbool.h>
+
+/* The first argument is a host. */
+void upgrade_begin(char **args);
+void upgrade_end(char **args);
+
+/* The first argument is a service, and the last one a host. */
+void stop_by_hand(char **args);
+void upgrade_replace(char **args);
+bool stop_precedes(char **args);
+bool stop_precedes_nothing(char **args);
+bool stop_has_timeout(char **args);
+
+#endif
