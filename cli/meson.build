@@ -19,6 +19,7 @@ cli_verbs = files('acl/acl.c', 'apply/apply.c', 'apply/content.c', 'bench/bench.
   'frame/progress.c', 'frame/records.c', 'frame/run.c', 'frame/stale.c', 'frame/stopper.c', 'frame/suggest.c', 'frame/table.c',
   'frame/verb.c', 'job/job.c', 'kv/kv_export.c', 'kv/kv_import.c', 'kv/kv_read.c', 'kv/kv_txn.c',
   'kv/kv_write.c', 'lease/leases.c', 'lock/held.c', 'main.c', 'migrate/comeback.c', 'migrate/drain_v5.c',
+  'migrate/drain_data.c',
   'migrate/moves.c',
   'node/allow.c',
   'node/check_list.c',

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* svc migrate and reassign, migrate abort and history, failover, node drain and undrain. */
 #include "cli.h"
+#include "migrate/drain_data.h"
 #include "migrate/drain_v5.h"
 
 struct move {
@@ -82,6 +83,12 @@ static int await_empty(
 	return blx_host_drain_wait(client, wait->name, timeout_ms, error);
 }
 
+static int await_movable(
+	blx_client *client, const struct wait *wait, uint32_t timeout_ms, blx_error *error)
+{
+	return drain_wait_for_movable(client, wait->name, timeout_ms, error);
+}
+
 /* A drain that has failed is tried again, so it gets some time. */
 static enum patience judge_drain(
 	const struct ctx *ctx, const struct wait *wait, char cause[BLX_ERROR_MESSAGE_SIZE])
@@ -108,10 +115,11 @@ static enum patience judge_drain(
 }
 
 /* A deadline moves what would stay. */
-static int wait_empty(struct ctx *ctx, const char *node, uint32_t deadline_ms)
+static int wait_empty(struct ctx *ctx, const char *node, uint32_t deadline_ms, bool keeps_data)
 {
-	struct wait wait = {await_empty, node, .limit_ms = WAIT_MS,
-		.judge = deadline_ms == 0 ? judge_drain : NULL, .only_waits = true};
+	struct wait wait = {keeps_data && deadline_ms == 0 ? await_movable : await_empty, node,
+		.limit_ms = WAIT_MS, .judge = deadline_ms == 0 ? judge_drain : NULL,
+		.only_waits = true};
 	int rv;
 
 	if (opt_flag(&ctx->args, OPT_COPY_DATA)) {
@@ -133,13 +141,16 @@ VERB(node_drain, VERB_MEMBER)
 {
 	uint32_t deadline_ms = arg_duration_or_ms(ctx, OPT_DEADLINE, 1, 0);
 	const char *node = ctx->args.words[0];
+	bool keeps_data;
 
 	CALL(ctx, blx_host_drain, node, deadline_ms, ctx_left_ms(ctx));
 	if (opt_flag(&ctx->args, OPT_COPY_DATA)) {
 		CALL(ctx, blx_host_set, node, "{\"copy_data\": true}", ctx_left_ms(ctx));
 	}
 	vm_hint_ties_at(ctx, node);
-	return opt_flag(&ctx->args, OPT_WAIT) ? wait_empty(ctx, node, deadline_ms) : out_done(ctx);
+	keeps_data = drain_hint_local_data(ctx, node);
+	return opt_flag(&ctx->args, OPT_WAIT) ? wait_empty(ctx, node, deadline_ms, keeps_data)
+					      : out_done(ctx);
 }
 
 VERB_CALLS(node_undrain, blx_host_undrain);

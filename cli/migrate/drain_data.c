@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "migrate/drain_data.h"
+
+#include <string.h>
+
+/* The wait for a drain asks this often whether the drain can go on. */
+#define SLICE_MS 1000
+
+static bool has_local_data(const json_t *service, const char *node)
+{
+	const json_t *data = json_object_get(service, "data");
+
+	return status_is(service, "owner", node) && status_is(service, "wanted", "Running") &&
+	       status_has_text(data, "path") && !status_flag(data, "shared") &&
+	       !status_has_text(data, "drbd") && !status_flag(data, "replicated");
+}
+
+bool drain_hint_local_data(struct ctx *ctx, const char *node)
+{
+	const blx_record *host = ctx_record(ctx, BLX_RECORD_HOST, node, READ_LATEST(ctx));
+	blx_list_opts opts = {sizeof opts, .timeout_ms = ctx_left_ms(ctx)};
+	blx_list *list = NULL;
+	bool has_any = false;
+
+	if (host != NULL && blx_record_integer(host, "copy_data") == 1) {
+		return false;
+	}
+	(void)blx_list_children(ctx->client, "/:services", &opts, &list, NULL);
+	FOREACH_ENTRY (entry, list) {
+		json_t *service =
+			entry.value != NULL && memmem(entry.value, entry.value_len, "\"data\"",
+						       strlen("\"data\"")) != NULL
+				? json_loadb(entry.value, entry.value_len, 0, NULL)
+				: NULL;
+
+		if (has_local_data(service, node)) {
+			hint(ctx, "%s cannot move: only %s has its data", entry.name, node);
+			has_any = true;
+		}
+		json_decref(service);
+	}
+	blx_list_free(list);
+	if (has_any) {
+		hint(ctx,
+			"--copy-data takes the data along. A reboot stops such a service cleanly, "
+			"and "
+			"it starts again after \"blixard node undrain %s\"",
+			node);
+	}
+	return has_any;
+}
+
+static bool has_drain_failed(blx_client *client, const char *node)
+{
+	blx_read_opts opts = {
+		sizeof opts, .timeout_ms = SLICE_MS, .consistency = BLX_READ_LINEARIZABLE};
+	blx_record *record = NULL;
+	json_t *host;
+	bool has_failed;
+
+	if (blx_record_get(client, BLX_RECORD_HOST, node, &opts, &record, NULL) != 0) {
+		return false;
+	}
+	host = record_whole(record);
+	has_failed = status_is(host, "drain_result", "Failed");
+	json_decref(host);
+	blx_record_free(record);
+	return has_failed;
+}
+
+/* The outcome is read before the last wait, so that the message lists only what stays. */
+int drain_wait_for_movable(
+	blx_client *client, const char *node, uint32_t timeout_ms, blx_error *error)
+{
+	int64_t end_ms = ctx_now_ms() + timeout_ms;
+	int64_t left_ms = timeout_ms;
+	bool has_failed;
+	int rv;
+
+	do {
+		has_failed = left_ms > SLICE_MS && has_drain_failed(client, node);
+		rv = blx_host_drain_wait(client, node,
+			left_ms < 2 * (int64_t)SLICE_MS ? (uint32_t)left_ms : SLICE_MS, error);
+		left_ms = end_ms - ctx_now_ms();
+	} while (rv == BLX_ETIMEOUT && !has_failed && left_ms >= SLICE_MS / 2);
+	return rv;
+}
