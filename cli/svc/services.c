@@ -267,6 +267,20 @@ static const char *pending_restart_of(const struct ctx *ctx, const json_t *servi
 		ctx->args.words[0]);
 }
 
+static const char *replaced_of(const struct ctx *ctx, const json_t *service)
+{
+	bool is_copy = status_has_text(service, "copy_of");
+
+	if (!status_has_text(service, "replaced")) {
+		return "";
+	}
+	return ctx_format(ctx,
+		"it still runs the old %s, which was replaced; \"blixard %s restart %s\" uses the "
+		"new one",
+		status_text(service, "replaced"), is_copy ? "deploy" : "svc",
+		is_copy ? status_text(service, "copy_of") : ctx->args.words[0]);
+}
+
 static int print_status(const struct ctx *ctx, const blx_record *service, const json_t *root,
 	const struct stale *stale)
 {
@@ -301,6 +315,7 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	out_table_add_field(&table, "warning", warning_of(ctx, root));
 	out_table_add_field(&table, "warning", data_doubt(ctx, ctx->args.words[0], root));
 	out_table_add_field(&table, "definition", pending_restart_of(ctx, root));
+	out_table_add_field(&table, "program", replaced_of(ctx, root));
 	out_table_add_field(&table, "cannot be fenced", status_text(root, "unfenceable"));
 	out_table_add_field(&table, "cannot be placed", ctx->error->message);
 	out_table_add_field(&table, "stale", stale->text);

@@ -23,6 +23,7 @@
 #include "ops/doctor/findings_fence_agent.h"
 #include "ops/doctor/findings_stay.h"
 #include "ops/doctor/findings_storage.h"
+#include "ops/doctor/findings_replaced.h"
 #include "ops/doctor/findings_unfenceable.h"
 #include "ops/doctor/findings_units.h"
 #include "ops/doctor/findings_users.h"
@@ -668,6 +669,7 @@ static void check_services(struct exam *exam)
 		check_each(exam, "units", blx__findings_check_lacks);
 		check_each(exam, "reports", blx__findings_check_fitness);
 		check_each(exam, "reports", blx__findings_check_reset);
+		check_each(exam, "reports", blx__findings_check_replaced);
 		check_summaries_by(exam, blx__other_checks);
 		check_each(exam, "vms", blx__findings_check_storage);
 		check_each(exam, "nodes", blx__findings_check_maintenance);

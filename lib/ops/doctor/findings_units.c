@@ -26,7 +26,8 @@ bool blx__findings_has_fault(
 	return false;
 }
 
-/* Drop-ins are due from the first start on, which waits for them. A shared service needs none. */
+/* Drop-ins are due from the first start on, which waits for them. A shared service needs none.
+ * Until a restart, systemd has a raised stop timeout, and the guard keeps the agreed one. */
 static void check_gate(struct exam *exam, const char *node, const char *name, const json_t *service,
 	const json_t *files)
 {
@@ -55,7 +56,8 @@ static void check_gate(struct exam *exam, const char *node, const char *name, co
 			"elsewhere at once",
 			unit, node);
 	} else if (is(service, "owner", node) && is(service, "state", "Running") && agreed_ms > 0 &&
-		   blx__field_number(files, "stop_timeout_ms") > agreed_ms) {
+		   blx__field_number(files, "stop_timeout_ms") > agreed_ms &&
+		   !json_is_true(json_object_get(service, "restart_pending"))) {
 		blx__exam_add(exam, WARNING, STOP_TIMEOUT,
 			"%s on %s may take longer to stop than the %g s that a failover allows for",
 			unit, node, agreed_ms / 1000);

@@ -28,6 +28,7 @@ enum rank {
 	RANK_GIVEN_FAULT, /* or the leader would give the service to this host again and again */
 	RANK_GATE,        /* leaves the report as soon as the service has started */
 	RANK_OTHER,
+	RANK_REPLACED, /* a new C library gives every service such a row */
 	RANKS
 };
 
@@ -271,6 +272,7 @@ struct draft {
 	struct blx__unit_report *report; /* borrowed */
 	size_t bytes;
 	bool has_unfenceable; /* the cluster version allows that field */
+	bool has_replaced;    /* likewise */
 	unsigned ranks;       /* a bit for each that some entry has */
 };
 
@@ -298,6 +300,39 @@ static enum rank add_unfenceable(
 	return text[0] != '\0' && rank == RANKS ? RANK_OTHER : rank;
 }
 
+/* The stored row stands while the service manager does not answer. */
+static const char *replaced_of(const struct blx__agent_entry *entry)
+{
+	const struct blx__unit_row *row;
+
+	if (!blx__agent_wish_is_to_run(&entry->wish) || entry->wish.job_state != BLX__JOB_NONE ||
+		entry->wish.vm || entry->is_doubted || !entry->watching) {
+		return "";
+	}
+	if (blx__agent_is_answered(entry)) {
+		return entry->watch.run.replaced;
+	}
+	row = stored_row(entry);
+	return row != NULL ? row->replaced : "";
+}
+
+/* Fills all bytes of the field, too. */
+static enum rank add_replaced(
+	const struct blx__agent_entry *entry, enum rank rank, struct blx__unit_row *row)
+{
+	const char *path = replaced_of(entry);
+
+	memset(row->replaced, 0, sizeof row->replaced);
+	if (path[0] == '\0') {
+		return rank;
+	}
+	if (rank == RANKS) {
+		memset(row, 0, sizeof *row);
+	}
+	memcpy(row->replaced, path, strlen(path));
+	return rank == RANKS ? RANK_REPLACED : rank;
+}
+
 static void draft_add(struct draft *draft, struct blx__agent *agent, enum rank wanted)
 {
 	struct blx__unit_report *report = draft->report;
@@ -312,7 +347,10 @@ static void draft_add(struct draft *draft, struct blx__agent *agent, enum rank w
 		size_t bytes;
 
 		rank = draft->has_unfenceable ? add_unfenceable(entry, rank, &row) : rank;
-		bytes = bytes_of(entry->service) + (row.port != 0 ? bytes_of(row.taker) : 0) +
+		rank = draft->has_replaced ? add_replaced(entry, rank, &row) : rank;
+		bytes = bytes_of(entry->service) +
+			(row.replaced[0] != '\0' ? bytes_of(row.replaced) : 0) +
+			(row.port != 0 ? bytes_of(row.taker) : 0) +
 			(row.unfenceable[0] != '\0' ? bytes_of(row.unfenceable) : 0);
 		draft->ranks |= 1U << rank;
 		if (rank == wanted && report->units_count < BLX__UNIT_REPORT_ROWS_MAX / share &&
@@ -375,6 +413,7 @@ static void report_fill(
 	struct draft draft = {.report = report,
 		.bytes = blx__agent_programs_report(agent, tree, report),
 		.ranks = 1,
+		.has_replaced = blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_REPLACED,
 		.has_unfenceable =
 			blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_UNFENCEABLE};
 	unsigned rank;
