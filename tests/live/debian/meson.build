@@ -37,6 +37,8 @@ if import('fs').is_dir(meson.project_source_root() / 'build-tools' / 'debian')
     depends: [blixard_exe, agentd_exe, helper_exe], suite: 'live', timeout: 600)
   test('live-transfer', find_program('transfer.sh'), env: fresh_env,
     depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 1200)
+  test('live-stops', find_program('stops.sh'), env: fresh_env,
+    depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 900)
   test('live-setup', find_program('setup.sh'), env: fresh_env,
     depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 1200)
   demo_postgres = find_program(meson.project_source_root() / 'scripts' / 'demo-postgres')
