@@ -114,6 +114,13 @@ extern struct world world;
 struct host *known_host(const char *name);
 void cluster_set_version(void);
 void host_finish(struct host *host);
+/* Adds the unit if the host lacks it. */
+struct unit *unit_of(struct host *host, const char *name);
+void unit_end(struct unit *unit);
+
+/* hypervisors.c */
+extern const struct blx__vmm_ops vmm_ops;
+void vmm_step(const struct host *host, struct unit *unit);
 
 /* data_dirs.c */
 extern const struct blx__data_dirs_ops data_dirs_ops;

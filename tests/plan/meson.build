@@ -11,7 +11,7 @@ foreach name : ['three-in-the-morning', 'apart-and-together',
 endforeach
 
 plan_cluster = static_library('blx-plan-cluster', files('cluster.c', 'copies.c', 'lag.c', 'oracle.c', 'regions.c',
-    'ports.c', 'programs.c',
+    'hypervisors.c', 'ports.c', 'programs.c',
     'cluster_store.c', 'data_copies.c', 'data_dirs.c', 'files.c', '../support/fake_data.c'),
   include_directories: [inc_public, inc_lib, inc_tests], dependencies: member_deps, build_by_default: false)
 plan_fleet = [fixtures['feed'], fixtures['fleet']]
