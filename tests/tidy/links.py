@@ -71,7 +71,7 @@ CIRCLES = {
               "workload/host/run/agent_index workload/host/run/agent_list workload/host/run/agent_migrate "
               "workload/host/run/agent_ports workload/host/run/agent_shards workload/host/run/driver_unit "
               "workload/host/run/agent_data workload/host/run/agent_data_copy workload/host/run/data_survey "
-              "workload/host/run/driver_data "
+              "workload/host/run/driver_data workload/host/run/agent_stops "
               "workload/host/run/agent_hold workload/host/run/agent_order workload/host/run/agent_report "
               "workload/host/run/agent_room workload/host/run/agent_units workload/host/run/agent_watch".split()):
         "one agent: what it looks after, what it does and reports, and its units and their data; "
@@ -107,6 +107,7 @@ CIRCLES = {
               "systemd/units/parts/gate systemd/units/parts/steps systemd/units/parts/watch "
               "systemd/units/unit_audit systemd/units/unit_note systemd/units/unit_remains "
               "systemd/units/unit_watch_gate systemd/units/unit_watch_report "
+              "systemd/units/unit_prepare_stop systemd/units/unit_upgrades "
               "systemd/units/unit_keep systemd/units/unit_tidy systemd/units/unit_watch".split()):
         "one table of units: managers, watches, gates, calls, parts, notes, and what is allowed",
 }
