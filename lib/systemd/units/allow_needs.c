@@ -2,6 +2,8 @@
 #include "systemd/units/allow_needs.h"
 
 #include "core/base/mem.h"
+#include "store/kv/json.h"
+#include "store/record/cluster/fence_agent.h"
 #include "store/record/deployment/vip.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/service/run_user.h"
@@ -370,6 +372,9 @@ static void search_service(struct search *search, const char *name, const json_t
 		return;
 	}
 	search_take_names(search, record);
+	if (strcmp(search->unit.samples[0], BLX__FENCE_UNIT) == 0) {
+		return; /* no host runs a service as that unit, and its lines allow fence agents */
+	}
 	if (blx__unit_is_vip(search->unit.samples[0], name)) {
 		command = NULL;
 	} else {
@@ -405,6 +410,27 @@ int blx__allow_needs_find(const struct blx__allow_rules *rules, json_t *services
 		search_service(search, json_object_iter_key(at), json_object_iter_value(at));
 	}
 	return search->has_failed ? BLX_ENOMEM : 0;
+}
+
+bool blx__allow_needs_first(
+	const char *rules, const char *name, const char *definition, char *ret_line, size_t size)
+{
+	json_t *services = json_pack("{s:o}", name, blx__json_loads(definition, 0));
+	json_t *forbidden = json_array();
+	struct blx__allow_rules parsed = {.count = 0};
+	const json_t *line;
+
+	if (blx__allow_rules_parse(
+		    rules, strlen(rules), "the list", on_problem, NULL, &parsed, NULL) == 0) {
+		(void)blx__allow_needs_find(&parsed, services, forbidden);
+	}
+	line = json_object_get(json_array_get(forbidden, 0), "line");
+	(void)snprintf(ret_line, size, "%s", string_of(line));
+	blx__text_cut_whole(ret_line);
+	blx__allow_rules_finish(&parsed);
+	json_decref(forbidden);
+	json_decref(services);
+	return ret_line[0] != '\0';
 }
 
 int blx__allow_rules_list(const struct blx__allow_rules *rules, json_t *lines)

@@ -18,6 +18,10 @@
 int blx__allow_needs_find(
 	const struct blx__allow_rules *rules, json_t *services, json_t *forbidden);
 
+/* For find_unlisted of the agent (host/run/agent.h). */
+bool blx__allow_needs_first(
+	const char *rules, const char *name, const char *definition, char *ret_line, size_t size);
+
 /* Appends each rule to lines as a string, or as null if it is not UTF-8. Returns 0 or BLX_ENOMEM.
  */
 int blx__allow_rules_list(const struct blx__allow_rules *rules, json_t *lines);

@@ -4,12 +4,14 @@
 #include "core/base/mem.h"
 #include "core/os/tls/seal.h"
 #include "store/record/input/secret.h"
+#include "systemd/units/unit.h"
 
 #include <blixard/secret.h>
 #include <limits.h>
 #include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -59,6 +61,24 @@ int blx__unit_input_decrypt(
 				 "decrypt the secret %.64s: %s", input->text,
 				 rv == BLX_ENOMEM ? "out of memory"
 						  : "its record was changed; put it again");
+}
+
+void blx__unit_keys_format(struct blx__buf *buf)
+{
+	struct blx__seal_keys *keys = NULL;
+	char key_file[PATH_MAX];
+	int rv = read_keys(key_file, &keys, NULL);
+
+	if (rv == BLX_ENOMEM) {
+		return;
+	}
+	blx__buf_append(buf, BLX__RULES_KEYS_LINE, strlen(BLX__RULES_KEYS_LINE));
+	for (size_t i = 0; rv == 0 && i < keys->count; i++) {
+		blx__buf_append(buf, " ", 1);
+		blx__buf_append(buf, keys->keys[i].public, strlen(keys->keys[i].public));
+	}
+	blx__buf_append(buf, "\n", 1);
+	blx__seal_keys_free(keys);
 }
 
 int blx__secret_dir_check(int dir_fd, const char *dir, blx_error *error)

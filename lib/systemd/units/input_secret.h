@@ -9,6 +9,9 @@
 int blx__unit_input_decrypt(
 	const struct blx__input *input, uint8_t **ret_value, size_t *ret_len, blx_error *error);
 
+/* Appends the line with the public keys of this host (BLX__RULES_KEYS_LINE). */
+void blx__unit_keys_format(struct blx__buf *buf);
+
 /* Checks that a secret may be written to the open directory, whose path is dir. BLX_EPERM. */
 int blx__secret_dir_check(int dir_fd, const char *dir, blx_error *error);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Notices changes of files by inotify, so that an idle host polls nothing: of the host's list, of
- * the directories of units, and of the drop-ins of gates. It stays out of other users'
+ * Notices changes of files by inotify, so that an idle host polls nothing: of the host's list and
+ * its keys, of the directories of units, and of the drop-ins of gates. It stays out of other users'
  * directories, where a lookup could block. Changes there are seen when that manager reloads.
  */
 #include "core/base/log.h"
@@ -9,8 +9,10 @@
 #include "core/os/fd.h"
 #include "core/os/uv_impl.h"
 #include "store/record/table/names.h"
+#include "systemd/units/input_secret.h"
 #include "systemd/units/unit_dirs.h"
 
+#include <blixard/secret.h>
 #include <errno.h>
 #include <stdalign.h>
 #include <stdio.h>
@@ -68,9 +70,29 @@ static void note_fault(struct blx__unit_notice *notice, const blx_error *fault)
 	notice->fault = *fault;
 }
 
+/* NULL: out of memory. */
+static char *rules_with_keys(const struct blx__allow_list *list)
+{
+	BLX__CLEANUP_FREE char *rules = blx__allow_list_format(list);
+	struct blx__buf buf;
+	size_t len;
+	char *text;
+
+	if (rules == NULL) {
+		return NULL;
+	}
+	blx__buf_init(&buf);
+	blx__buf_append(&buf, rules, strlen(rules));
+	blx__unit_keys_format(&buf);
+	blx__buf_append(&buf, "", 1);
+	text = blx__buf_ok(&buf) ? (char *)blx__buf_take(&buf, &len) : NULL;
+	blx__buf_finish(&buf);
+	return text;
+}
+
 static void note_rules(struct blx__unit_notice *notice)
 {
-	char *rules = blx__allow_list_format(notice->bus->allow);
+	char *rules = rules_with_keys(notice->bus->allow);
 
 	notice->rules_generation +=
 		rules != NULL && (notice->rules == NULL || strcmp(rules, notice->rules) != 0);
@@ -88,15 +110,14 @@ static void check_list(struct blx__unit_notice *notice)
 		return;
 	}
 	follow_list(notice, list->path);
+	follow_list(notice, BLX_SECRET_KEY_FILE);
 	(void)blx__unit_allow_read(notice->bus, NULL);
 	note_fault(notice, &list->fault);
 	if (list->choice != BLX__LIST_FILE) {
 		(void)blx__timer_start_ms(notice->bus->env, &notice->timer,
 			list->choice == BLX__LIST_BOTH ? SETTLE_MS / 2 : POLL_MS);
 	}
-	if (notice->generation != list->generation || notice->rules == NULL) {
-		note_rules(notice);
-	}
+	note_rules(notice);
 	if (notice->bus->list_cb != NULL) {
 		notice->bus->list_cb(notice->bus->list_data);
 	}

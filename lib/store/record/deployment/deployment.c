@@ -66,7 +66,8 @@ static const struct blx__field version_fields[] = {
 static const struct blx__record version_record = TABLE("a version", blx__version, version_fields);
 
 static const char *const wanted_states[] = {"", "Running", "Stopped", NULL};
-const char *const blx__deployment_waits[] = {"Nothing", "Capacity", "Minimum", "Promotion", NULL};
+const char *const blx__deployment_waits[] = {
+	"Nothing", "Capacity", "Minimum", "Promotion", "Program", NULL};
 
 static const struct blx__field deployment_fields[] = {
 	FIELD(blx__deployment, wanted, ENUM, .names = wanted_states),

@@ -71,6 +71,8 @@ const char *blx__unit_fault_text(int fault)
 		return "does not have the data";
 	case BLX__UNIT_FAULT_NO_RESET:
 		return "cannot reset itself";
+	case BLX__UNIT_FAULT_NO_KEY:
+		return "does not have the key of a secret";
 	default:
 		IMPOSSIBLE("a fault of no known kind");
 	}
@@ -92,7 +94,8 @@ void blx__unit_row_explain(const struct blx__unit_row *row, char *ret_text, size
 			"%s (see \"blixard doctor\", or add allow-late-writes to --data)",
 			blx__unit_fault_text(row->fault));
 	} else {
-		(void)snprintf(ret_text, size, "%s", blx__unit_fault_text(row->fault));
+		(void)snprintf(ret_text, size, "%s%s%s", blx__unit_fault_text(row->fault),
+			row->refusal[0] != '\0' ? ": " : "", row->refusal);
 	}
 }
 

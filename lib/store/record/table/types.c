@@ -100,7 +100,7 @@ const struct blx__record blx__use_record =
 
 static const char *const unit_faults[] = {"None", "NotInstalled", "Masked", "Invalid", "Forbidden",
 	"Runner", "Disks", "Macs", "NoProgram", "NoUser", "NoCarrier", "NoGuard", "NoPort",
-	"NoData", "NoPart", "NoReset", NULL};
+	"NoData", "NoPart", "NoReset", "NoKey", NULL};
 static const char *const data_contents[] = {
 	"Unknown", "Empty", "Unstamped", "Stamped", "Sent", "Hidden", NULL};
 static const char *const data_refusals[] = {"None", "Missing", "Unmounted", "Empty", "Unstamped",

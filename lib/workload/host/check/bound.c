@@ -4,6 +4,7 @@
 #include "core/os/fd.h"
 #include "workload/host/check/endpoint.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <unistd.h>
 
@@ -32,4 +33,26 @@ bool blx__port_is_bound(uint16_t port)
 {
 	return is_refused(AF_INET, SOCK_STREAM, port) || is_refused(AF_INET6, SOCK_STREAM, port) ||
 	       is_refused(AF_INET, SOCK_DGRAM, port) || is_refused(AF_INET6, SOCK_DGRAM, port);
+}
+
+/* The member's unit forbids netlink, so it cannot list the addresses. */
+bool blx__address_is_foreign(const char *address)
+{
+	union blx__endpoint at = {.v4 = {.sin_family = AF_INET}};
+	bool is;
+	int fd;
+
+	if (inet_pton(AF_INET, address, &at.v4.sin_addr) != 1) {
+		at.v6 = (struct sockaddr_in6){.sin6_family = AF_INET6};
+		if (inet_pton(AF_INET6, address, &at.v6.sin6_addr) != 1) {
+			return false;
+		}
+	}
+	fd = blx__fd_socket(at.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC);
+	if (fd < 0) {
+		return false;
+	}
+	is = bind(fd, &at.any, blx__endpoint_len(&at)) != 0 && errno == EADDRNOTAVAIL;
+	(void)close(fd);
+	return is;
 }

@@ -9,4 +9,7 @@
  * address. False also if the host does not tell. It does not block. */
 bool blx__port_is_bound(uint16_t port);
 
+/* Returns whether this is an IP address that no interface of this host has. */
+bool blx__address_is_foreign(const char *address);
+
 #endif
