@@ -78,7 +78,8 @@ static bool depends_on(const json_t *awaited, const char *node)
 			return true;
 		}
 	}
-	if (status_is(awaited, "waits_for", "Capacity")) {
+	if (status_is(awaited, "waits_for", "Capacity") ||
+		status_is(awaited, "waits_for", "Program")) {
 		return is_allowed_on(json_object_get(awaited, "definition"), node);
 	}
 	return status_is(awaited, "node", node) || status_is(awaited, "host_node", node) ||

@@ -116,7 +116,8 @@ static int op_watch(struct blx__units *units, struct blx__unit_watch *watch, blx
 	if (watch->gated) {
 		unit->stop_ms = watch->stop_timeout_ms;
 	}
-	*(unit->watch == NULL ? &unit->watch : &unit->twins[unit->twins_count++]) = watch;
+	*(unit->watch == NULL && !watch->is_preflight ? &unit->watch
+						      : &unit->twins[unit->twins_count++]) = watch;
 	unit->changed = true;
 	return 0;
 }
@@ -127,7 +128,10 @@ static void op_unwatch(struct blx__units *units, struct blx__unit_watch *watch)
 	unsigned kept = 0;
 
 	if (unit->watch == watch) {
-		unit->watch = unit->twins_count > 0 ? unit->twins[0] : NULL;
+		unit->watch = NULL;
+		for (unsigned i = unit->twins_count; i-- > 0;) {
+			unit->watch = unit->twins[i]->is_preflight ? unit->watch : unit->twins[i];
+		}
 		unit->changed = true;
 	}
 	for (unsigned i = 0; i < unit->twins_count; i++) {
@@ -353,6 +357,16 @@ static unsigned lacks_of(const struct host *host, const struct blx__unit_watch *
 			       : 0U);
 }
 
+static void tell_preflights(const struct host *host, const struct unit *unit)
+{
+	for (unsigned i = 0; i < unit->twins_count; i++) {
+		if (unit->twins[i]->is_preflight) {
+			unit->twins[i]->lacks = lacks_of(host, unit->twins[i]);
+			unit->twins[i]->changed(unit->twins[i], &unit->status);
+		}
+	}
+}
+
 static void units_step(struct host *host)
 {
 	unsigned i;
@@ -373,8 +387,12 @@ static void units_step(struct host *host)
 		if (fleet.now_ns >= host->base.hold_until_ns) {
 			guard_end_unit(unit);
 		}
-		if (unit->changed && unit->watch != NULL && unit->fault != CLUSTER_BUS_STALLS) {
-			unit->changed = false;
+		if (!unit->changed || unit->fault == CLUSTER_BUS_STALLS) {
+			continue;
+		}
+		unit->changed = false;
+		tell_preflights(host, unit);
+		if (unit->watch != NULL) {
 			unit->watch->is_gate_pending =
 				unit->watch->gated && unit->fault == CLUSTER_RELOADS_NOT;
 			unit->watch->stays = unit->stays;

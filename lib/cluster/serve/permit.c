@@ -139,6 +139,15 @@ static bool need_allow_list(
 	return true;
 }
 
+/* The answer tells which files and users a host has. */
+static bool need_preflight(
+	struct blx__group *group, const struct blx__request *request, struct need *need)
+{
+	(void)need_allow_list(group, request, need);
+	need->right = BLX__RIGHT_SVC;
+	return true;
+}
+
 /* A unit without a service has no name that a rule could match. */
 static bool need_release(
 	struct blx__group *group, const struct blx__request *request, struct need *need)
@@ -205,6 +214,7 @@ static const struct {
 	{BLX__OP_VIEW, need_view},
 	{BLX__OP_CAN_RUN, need_can_run},
 	{BLX__OP_ALLOW_LIST, need_allow_list},
+	{BLX__OP_PREFLIGHT, need_preflight},
 	{BLX__OP_RELEASE, need_release},
 	{BLX__OP_CALL, need_call},
 	{BLX__OP_METRICS, need_metrics},

@@ -131,7 +131,8 @@ static inline enum patience blx__patience_with_rollout(const json_t *status)
 		return PATIENCE_NONE;
 	}
 	if (blx__has_string(status, "rollout", "Paused") ||
-		blx__has_string(status, "rollout", "AwaitingCapacity")) {
+		blx__has_string(status, "rollout", "AwaitingCapacity") ||
+		blx__has_string(status, "rollout", "AwaitingProgram")) {
 		return PATIENCE_SHORT;
 	}
 	if (blx__has_string(status, "rollout", "Progressing") &&

@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "systemd/member/release.h"
 #include "store/request/op.h"
+#include "systemd/units/allow_needs.h"
 #include "systemd/units/data_gate.h"
 #include "systemd/units/drivers.h"
 
@@ -123,6 +124,7 @@ void blx__service_use_units(struct blx__service_module *service, struct blx__uni
 		vm_socket != NULL ? vm_socket : BLX_VM_SOCKET,
 		blx__group_info(group)->identity->address, service->migration_ports);
 	steward->agent.vm_driver = &blx__driver_vm;
+	steward->agent.find_unlisted = blx__allow_needs_first;
 	steward->agent.vmm = &service->helper.vmm;
 	blx__data_socket_init(&service->data_helper, blx__group_env(group), BLX__DATA_SOCKET);
 	service->data_helper.address = blx__group_info(group)->identity->address;

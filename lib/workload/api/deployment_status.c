@@ -290,6 +290,9 @@ static const char *rollout_of(const struct status *status)
 	if (record->waits_for == BLX__WAITS_FOR_CAPACITY) {
 		return "AwaitingCapacity";
 	}
+	if (record->waits_for == BLX__WAITS_FOR_PROGRAM) {
+		return "AwaitingProgram";
+	}
 	return record->waits_for == BLX__WAITS_FOR_PROMOTION ? "AwaitingPromotion" : "Progressing";
 }
 
@@ -545,7 +548,8 @@ static int judge_retried(const struct wait *wait, blx_error *error)
 	const struct status *status = &wait->status;
 	const struct blx__deployment *record = &status->record;
 	int64_t waited_ms = (int64_t)(blx__client_now_ns() - wait->begun_ns) / BLX__NS_PER_MS;
-	bool is_stuck = status->stuck > 0 || record->waits_for == BLX__WAITS_FOR_CAPACITY;
+	bool is_stuck = status->stuck > 0 || record->waits_for == BLX__WAITS_FOR_CAPACITY ||
+ record->waits_for == BLX__WAITS_FOR_PROGRAM;
 	const char *cause = status->stuck == 0 && record->detail[0] != '\0' ? record->detail
 			    : status->cause[0] != '\0'                      ? status->cause
 						       : "its copies have yet to get healthy";

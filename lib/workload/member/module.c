@@ -37,6 +37,11 @@ static void answer_allow_list(struct blx__module *module, struct blx__request *r
 	blx__steward_tell_list(&migration_of(module)->steward, request);
 }
 
+static void answer_preflight(struct blx__module *module, struct blx__request *request)
+{
+	blx__steward_preflight(&migration_of(module)->steward, request);
+}
+
 static void migration_tick(struct blx__module *module)
 {
 	blx__overseer_tick(&migration_of(module)->overseer);
@@ -181,6 +186,7 @@ static const struct blx__module_operation operations[] = {
 	{.op = BLX__OP_HOST_KEEP, .lead = lead_renewal, .answer = answer_renewal},
 	{.op = BLX__OP_CAN_RUN, .answer = answer_can_run},
 	{.op = BLX__OP_ALLOW_LIST, .answer = answer_allow_list},
+	{.op = BLX__OP_PREFLIGHT, .answer = answer_preflight},
 };
 
 static const struct blx__drain_calls drain_calls = {blx_host_drain, blx_host_drain_wait};

@@ -6,6 +6,7 @@
 #include "core/base/time.h"
 #include "judge.h"
 #include "store/kv/path.h"
+#include "store/record/deployment/deployment.h"
 #include "workload/leader/decide/deciders.h"
 
 #include <blixard/deployment.h>
@@ -18,7 +19,7 @@ const struct config *config;
 
 static const char *const programs[] = {"", "/v1", "/v2", "/v3", "/crash", "/hang", NULL};
 static const char *const states[] = {"Pending", "Complete", "Failed", "Superseded", NULL};
-static const char *const waits[] = {"Nothing", "Capacity", "Minimum", "Promotion", NULL};
+static const char *const waits[] = {"Nothing", "Capacity", "Minimum", "Promotion", "Program", NULL};
 static const char *const hosts[] = {"a", "b", "c", NULL};
 
 /* One scene follows all worlds, so no two changes have the same revision. */
@@ -317,6 +318,26 @@ static void step_hosts(struct world *world)
 	}
 }
 
+/* Each host has passed a new version before the leader looks. Stories tell the other cases. */
+static void report_preflights(struct world *world)
+{
+	static struct blx__deployment record;
+	const struct blx__item *item = blx__tree_child(world->tree, ":deployments", "app");
+	char text[TEXT_SIZE];
+
+	if (world->checked == world->version || config->is_mixed) {
+		return;
+	}
+	world->checked = world->version;
+	POST(blx__deployment_decode(blx__item_value(item), item->value_len, &record, NULL) == 0);
+	(void)snprintf(text, sizeof text, "{\"units\":[{\"service\":\"app/next\",\"gate\":%lld}]}",
+		(long long)blx__deployment_target(&record)->digest);
+	blx__deployment_finish(&record);
+	for (int i = 0; i < HOSTS; i++) {
+		put(world, ":units", hosts[i], text);
+	}
+}
+
 /* ---- the leader ----------------------------------------------------------------- */
 
 static int64_t kept_ago(const char *node, void *data)
@@ -362,6 +383,7 @@ static size_t decide(struct world *world, enum pass pass)
 		}
 	}
 	before = *view;
+	report_preflights(world);
 	look(world, pass == AFTER_DEADLINE);
 	blx__plan_deployments(&scene, &moves);
 	count = moves.count;

@@ -78,6 +78,7 @@ struct world {
 	struct view view;
 	struct blx__tree *tree; /* owned */
 	int64_t version;        /* the last one */
+	int64_t checked;        /* the last version that the hosts have checked */
 };
 
 enum event {

@@ -12,6 +12,7 @@
 #include "workload/host/run/agent_files.h"
 #include "workload/host/run/agent_user.h"
 #include "workload/host/run/agent_evidence.h"
+#include "workload/host/run/agent_preflight.h"
 #include "workload/host/run/agent_programs.h"
 #include "workload/host/run/agent_stops.h"
 #include "workload/host/run/stop_plans.h"
@@ -98,6 +99,8 @@ void blx__agent_finish(struct blx__agent *agent)
 	blx__agent_tidy_finish(agent);
 	blx__stop_plans_finish(agent);
 	blx__agent_programs_finish(agent);
+	blx__agent_versions_finish(agent);
+	blx__agent_preflights_finish(agent);
 	blx__agent_index_finish(&agent->index);
 	blx__mark_finish(&agent->mark);
 	blx__free(agent->answers);
@@ -502,6 +505,8 @@ static void act(struct blx__agent *agent, const struct blx__tree *tree)
 		}
 	}
 	blx__agent_migrate(agent, tree);
+	blx__agent_versions_poll(agent, tree);
+	blx__agent_preflights_expire(agent);
 	blx__agent_report_units(agent, tree);
 	blx__agent_tidy(agent);
 	agent->polled_ns = agent->ops->mono_ns(agent->data);

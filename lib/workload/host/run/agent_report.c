@@ -11,6 +11,7 @@
 #include "store/record/table/replace.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/service/unit_report.h"
+#include "workload/host/run/agent_preflight.h"
 #include "workload/host/run/agent_programs.h"
 
 #include <stdio.h>
@@ -421,6 +422,7 @@ static void report_fill(
 	report->full = agent->lacks_foreign;
 	report->units_count = 0;
 	report->extra = NULL;
+	draft.bytes += agent->stands_down ? 0 : blx__agent_versions_report(agent, report);
 	for (rank = 0; rank < RANKS && !agent->stands_down; rank++) {
 		if ((draft.ranks >> rank & 1) != 0) {
 			draft_add(&draft, agent, (enum rank)rank);

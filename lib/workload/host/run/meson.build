@@ -3,6 +3,7 @@ lib_host = static_library('blx-host',
   files(
     'agent.c', 'agent_check.c', 'agent_data_copy.c', 'agent_do.c', 'agent_fence.c', 'agent_fitness.c', 'agent_hold.c', 'agent_index.c',
     'agent_inputs.c', 'agent_leftovers.c', 'agent_list.c', 'agent_migrate.c', 'agent_order.c', 'agent_ports.c',
+    'agent_preflight.c', 'agent_versions.c', 'steward_preflight.c',
     'agent_outcome.c', 'agent_parts.c',
     'agent_argv.c', 'agent_assign.c',
     'agent_files.c', 'agent_ranges.c', 'saved_sources.c', 'sources_file.c', 'steward_endpoints.c',

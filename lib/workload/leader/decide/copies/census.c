@@ -346,6 +346,9 @@ bool blx__copies_take_census(struct blx__copies *copies)
 	for (size_t i = 0; ok && i < copies->model->nodes_count; i++) {
 		note_faults(copies, i);
 	}
+	if (ok) {
+		blx__preflights_read(copies);
+	}
 	for (size_t i = 0; ok && i < copies->count; i++) {
 		ok = locate(copies, &copies->list[i]);
 	}

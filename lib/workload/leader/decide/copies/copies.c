@@ -264,7 +264,7 @@ static int note_wait(struct blx__copies *copies, bool *ret_is_changed)
 	int rv = 0;
 
 	*ret_is_changed = false;
-	if (is_new || is_of_after ||
+	if (is_new || is_of_after || copies->waits_for == BLX__WAITS_FOR_PROGRAM ||
 		(copies->waits_for == BLX__WAITS_FOR_CAPACITY && copies->why_is_of_host)) {
 		rv = blx__deployment_set_wait(record, copies->waits_for, copies->why.text);
 		*ret_is_changed =

@@ -7,6 +7,7 @@
  *	census.c       what each copy is good for
  *	choose.c       the node for a new copy
  *	program.c      the nodes that lack a delivered program
+ *	preflight.c    the nodes that could not start a pending version
  *	states.c       the table of states: which version a copy gets, and which copy goes first
  *	copies.c       how many copies there are, and where
  *	failures.c     the nodes on which a version keeps failing
@@ -81,6 +82,7 @@ struct blx__copies_node {
 	int lacks_unit[BLX__TEMPLATE_ROLES];  /* enum blx__unit_fault */
 	bool has_failed[BLX__TEMPLATE_ROLES]; /* the version's record says so */
 	bool has_unhealthy[BLX__TEMPLATE_ROLES]; /* among its staying copies */
+	bool is_unchecked;                       /* its host has yet to check the target */
 };
 
 /* Nodes that would have got a copy, if they had its program. Borrowed from the model; NULL: none.
@@ -127,8 +129,11 @@ struct blx__copies {
 	size_t minimum;
 	unsigned last_number; /* of the copy that this look has created last */
 	bool is_blocked;      /* the target's template finds no node, or lacks an input */
+	bool awaits_host;     /* it is held, because a host has yet to check the target */
 	bool is_held;         /* a copy has its turn, but waits for its "after" or its program */
 	bool lacks_program;   /* the target finds no node, because a host cannot get its program */
+	bool has_unchecked;   /* some node is */
+	bool has_refusal;     /* some host has found that it could not start the target */
 	struct blx__copies_lack lacks[BLX__TEMPLATE_ROLES];
 	bool is_promotable;  /* the target has its canaries, and they are healthy */
 	int waits_for;       /* enum blx__deployment_wait */
@@ -251,6 +256,14 @@ bool blx__copies_wait_for_program(struct blx__copies *copies, int role);
 
 /* Returns whether the copy does not run, and its host cannot get its program. */
 bool blx__copy_lacks_program(const struct blx__copies *copies, const struct blx__copy *copy);
+
+/* ---- preflight.c ---- */
+
+/* Adds the hosts' checks of the target to the nodes. */
+void blx__preflights_read(struct blx__copies *copies);
+
+/* Returns whether the target has no copy, because the hosts that fit could not start one. */
+bool blx__rollout_is_refused(const struct blx__copies *copies);
 
 /* ---- copies.c ---- */
 

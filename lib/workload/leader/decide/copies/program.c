@@ -71,7 +71,7 @@ bool blx__copies_wait_for_program(struct blx__copies *copies, int role)
 			"waits until %s has fetched the program",
 			blx__word_text(words, lack->fetching->name));
 	} else if (lack->failed != NULL) {
-		copies->waits_for = BLX__WAITS_FOR_CAPACITY;
+		copies->waits_for = BLX__WAITS_FOR_PROGRAM;
 		copies->why_is_of_host = true;
 		copies->lacks_program = role == BLX__TARGET;
 		(void)snprintf(copies->why.text, sizeof copies->why.text,

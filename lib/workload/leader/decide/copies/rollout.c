@@ -11,7 +11,8 @@
 /* How long a new version waits for a missing secret or file, which a script may be about to put. */
 #define INPUTS_DEADLINE_MS INT64_C(5000)
 
-/* Likewise for a program that a host has failed to get, which it tries again. */
+/* Likewise for a program that a host has failed to get, which it tries again, and for what else
+ * the hosts lack. */
 #define PROGRAM_DEADLINE_MS INT64_C(3000)
 
 /* ---- replacing ------------------------------------------------------------------ */
@@ -100,6 +101,15 @@ static void reload(struct blx__copies *copies, struct blx__copy *copy, struct sp
 	}
 }
 
+/* Returns whether the host that would get the copy's replacement has yet to check the target. */
+static bool awaits_preflight(struct blx__copies *copies, const struct blx__copy *copy)
+{
+	size_t node = copies->has_unchecked ? blx__copies_find_node(copies, BLX__TARGET, copy)
+					    : BLX__NO_NODE;
+
+	return node != BLX__NO_NODE && copies->nodes[node].is_unchecked;
+}
+
 /* Replaces the copies with that template that are ready, or those that are not. */
 static void replace(struct blx__copies *copies, int role, bool are_ready, struct spared *spared)
 {
@@ -124,6 +134,9 @@ static void replace(struct blx__copies *copies, int role, bool are_ready, struct
 			spared->is_last_good = true;
 		} else if (are_ready && blx__rollout_awaits_after(copies, NULL)) {
 			copies->is_held = true;
+			return;
+		} else if (are_ready && awaits_preflight(copies, copy)) {
+			copies->is_held = copies->awaits_host = true;
 			return;
 		} else {
 			blx__copies_choose(copies, copy);
@@ -160,6 +173,14 @@ static void wait_while_blocked(struct blx__copies *copies, bool for_surge)
 	}
 }
 
+static void explain_hold(struct blx__copies *copies)
+{
+	if (!blx__rollout_awaits_after(copies, &copies->why) && copies->awaits_host) {
+		(void)snprintf(copies->why.text, sizeof copies->why.text,
+			"the hosts are checking the new version");
+	}
+}
+
 static bool is_in_flight(const struct blx__copies *copies)
 {
 	return copies->ending + copies->starting + copies->unproven > 0;
@@ -190,7 +211,7 @@ static bool replace_next(struct blx__copies *copies)
 		wait_while_blocked(copies, spared.by_minimum != NULL);
 	}
 	if (copies->is_held && copies->waits_for == BLX__WAITS_FOR_NOTHING) {
-		(void)blx__rollout_awaits_after(copies, &copies->why);
+		explain_hold(copies);
 	}
 	if (copies->is_blocked || copies->is_held || spared.by_minimum != NULL) {
 		return false;
@@ -375,18 +396,20 @@ static bool has_download_just_failed(const struct blx__copies *copies)
 }
 
 /* The deadline counts from the last copy that became healthy, or from a failed download. It does
- * not count while the rollout waits for an operator or for old copies, which says nothing about the
- * new version. */
+ * not count while the rollout waits for an operator, for old copies or for the check of a host,
+ * which says nothing about the new version. */
 static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX])
 {
 	struct blx__rollout_timer *timer = &copies->entry->timer;
 	const struct blx__scene *scene = copies->scene;
 	size_t healthy = copies->proven;
-	bool lacks_node = copies->waits_for == BLX__WAITS_FOR_CAPACITY &&
+	bool lacks_node = (copies->waits_for == BLX__WAITS_FOR_CAPACITY ||
+				  copies->waits_for == BLX__WAITS_FOR_PROGRAM) &&
 			  (copies->is_blocked || copies->outdated == 0);
 	int64_t waited_ms;
 
-	if (copies->updated == copies->proven && !lacks_node && !copies->is_held) {
+	if (copies->updated == copies->proven && !lacks_node &&
+		(!copies->is_held || copies->awaits_host)) {
 		timer->progress_ns = 0;
 		return false;
 	}
@@ -398,7 +421,8 @@ static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX]
 	waited_ms = (scene->mono_ns - timer->progress_ns) / BLX__NS_PER_MS;
 	if ((waited_ms >= INPUTS_DEADLINE_MS && copies->is_blocked &&
 		    blx__rollout_is_on_trial(copies) && blx__rollout_lacks_inputs(copies, NULL)) ||
-		(waited_ms >= PROGRAM_DEADLINE_MS && copies->lacks_program && is_stuck(copies))) {
+		(waited_ms >= PROGRAM_DEADLINE_MS && is_stuck(copies) &&
+			(copies->lacks_program || blx__rollout_is_refused(copies)))) {
 		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s", copies->why.text);
 		return true;
 	}
