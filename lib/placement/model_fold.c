@@ -3,6 +3,7 @@
 
 #include "core/base/mem.h"
 #include "placement/model_impl.h"
+#include "store/record/deployment/copy.h"
 #include "store/record/service/ports.h"
 
 #include <string.h>
@@ -19,7 +20,8 @@ static bool constraint_counts(const struct blx__place_request *request,
 			  constraint->kind == BLX__CONSTRAINT_TOGETHER_WITH;
 
 	for (size_t i = 0; names_uses && i < constraint->values_count; i++) {
-		if (is_same(constraint->values[i], name)) {
+		if (is_same(constraint->values[i], name) ||
+			blx__copy_name_is_of(name, constraint->values[i])) {
 			return true;
 		}
 	}
@@ -95,6 +97,7 @@ int blx__model_fold(
 	}
 	blx__free(model->names[word].tie);
 	model->names[word].tie = NULL;
+	model->names[word].copy_of = 0;
 	blx__model_sweep(model);
 	return rv;
 }

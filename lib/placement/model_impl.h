@@ -36,6 +36,9 @@ bool blx__model_drop_node(blx_place_model *model, const char *name);
 /* Takes the report of a host. value NULL: it was removed. Fails with BLX_ENOMEM. */
 int blx__model_take_units(blx_place_model *model, const char *node, const void *value, size_t len);
 
+/* For a sweep: keeps the words of the copies and of their deployments. */
+void blx__model_keep_copies(blx_place_model *model);
+
 /* Frees the words that nothing uses, if there are enough of them. */
 void blx__model_sweep(blx_place_model *model);
 
@@ -74,6 +77,8 @@ struct blx__model_name {
 	uint64_t capacity_revision;
 	struct blx__plan_units *units; /* owned; of the node of this name; NULL: none */
 	struct blx__data_tie *tie;     /* owned; of the service of this name; NULL: none */
+	blx__word copy_of; /* the deployment of the service of this name; 0: it is no copy */
+	bool has_copies;   /* false: no copy_of is this name */
 };
 
 /* Returns the word of a name, which is then a valid index of model->names. 0: out of memory. */

@@ -5,6 +5,8 @@
 #include "core/base/mem.h"
 #include "placement/order.h"
 #include "store/kv/path.h"
+#include "store/record/deployment/copy.h"
+#include "store/record/deployment/vip.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/service/fence_time.h"
 #include "store/record/table/fields.h"
@@ -135,13 +137,23 @@ struct blx__data_tie blx__model_data_tie(const blx_place_model *model, const cha
 		       : (struct blx__data_tie){.cause = BLX__TIE_NONE};
 }
 
+/* service NULL: the store has no valid record. False: out of memory. */
+static bool take_copy(blx_place_model *model, blx__word name, const struct blx__service *service)
+{
+	model->names[name].copy_of = 0;
+	return service == NULL || !blx__service_is_copy(service) || blx__service_is_vip(service) ||
+	       blx__model_note_copy(model, blx__word_text(&model->words, name), service->copy_of) ==
+		       0;
+}
+
 static int take_use(blx_place_model *model, int kind, blx__word name, const void *record)
 {
 	struct blx__place_use use = {.name = NULL};
 	struct blx__source *source = NULL;
 	const char *node = "";
 
-	if (kind == BLX_RECORD_SERVICE && !take_tie(model, name, record)) {
+	if (kind == BLX_RECORD_SERVICE &&
+		(!take_tie(model, name, record) || !take_copy(model, name, record))) {
 		return BLX_ENOMEM;
 	}
 	if (record != NULL) {

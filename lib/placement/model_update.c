@@ -84,6 +84,7 @@ void blx__model_sweep(blx_place_model *model)
 			keep_source(&model->words, source);
 		}
 	}
+	blx__model_keep_copies(model);
 	blx__words_sweep(&model->words);
 	model->words_kept = model->words.table.count;
 }

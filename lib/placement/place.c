@@ -67,6 +67,17 @@ static size_t count_on(const struct blx__plan_node *node, const struct blx__plan
 	return count;
 }
 
+static bool is_apart(const blx_place_plan *plan, const struct blx__plan_node *node,
+	const struct blx__plan_asked *asked)
+{
+	for (size_t i = 0; i < asked->values_count; i++) {
+		if (blx__model_has_copy(plan->model, node, asked->values[i], plan->name)) {
+			return false;
+		}
+	}
+	return count_on(node, asked) == 0;
+}
+
 static bool spreads(const struct blx__plan_node *node, const struct blx__plan_asked *asked)
 {
 	blx__word value = blx__plan_label_of(node, asked->key);
@@ -100,7 +111,7 @@ static bool meets(const blx_place_plan *plan, const struct blx__plan_node *node,
 	case BLX__CONSTRAINT_LABEL_ABSENT:
 		return blx__plan_label_of(node, asked->key) == 0;
 	case BLX__CONSTRAINT_APART_FROM:
-		return count_on(node, asked) == 0;
+		return is_apart(plan, node, asked);
 	case BLX__CONSTRAINT_TOGETHER_WITH:
 		return count_on(node, asked) == asked->values_count;
 	case BLX__CONSTRAINT_MAX_PER_NODE:

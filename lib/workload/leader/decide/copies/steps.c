@@ -115,6 +115,7 @@ bool blx__copies_create(struct blx__copies *copies, int role, size_t node)
 		put_vm(&hand, copies->versions[role], copy);
 	}
 	blx__hand_note(&hand, blx__model_add_use(copies->model, blx__copy_node(copy), &use));
+	blx__hand_note(&hand, blx__model_note_copy(copies->model, name, copies->name));
 	blx__hand_end(&hand, copies->moves, NULL);
 	if (copies->moves->count == before) {
 		return false;
