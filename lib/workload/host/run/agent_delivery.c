@@ -2,11 +2,23 @@
 /* Notes which delivered program the unit of a service runs, and whether it awaits another. */
 #include "workload/host/run/agent_programs.h"
 
+#include "core/base/mem.h"
 #include "store/record/service/definition.h"
 #include "store/record/service/outcome.h"
+#include "store/record/service/program.h"
 
 #include <stdio.h>
 #include <string.h>
+
+static bool is_given_with_former(const struct blx__service *service)
+{
+	BLX__CLEANUP_FREE struct blx__service *copy =
+		strcmp(service->started_program, service->program.sha256) != 0
+			? blx__memdup(service, sizeof *service)
+			: NULL;
+
+	return copy != NULL && blx__service_has_former_program(copy);
+}
 
 void blx__agent_delivery_take(struct blx__agent_entry *entry, const struct blx__service *service)
 {
@@ -15,11 +27,13 @@ void blx__agent_delivery_take(struct blx__agent_entry *entry, const struct blx__
 	memcpy(delivery->defined, service->program.sha256, sizeof delivery->defined);
 	delivery->is_known = delivery->is_known && entry->wish.here;
 	if (!delivery->is_known) {
-		/* A process that an earlier member has not reported is that of the definition. */
+		/* A process that an earlier member has not reported is that of the definition,
+		 * unless the leader has given the service with its former program. */
 		memcpy(delivery->started,
 			service->seen == BLX_SERVICE_RUNNING ||
-					(service->seen != BLX_SERVICE_UNKNOWN &&
-						service->started_program[0] != '\0')
+					(service->started_program[0] != '\0' &&
+						(service->seen != BLX_SERVICE_UNKNOWN ||
+							is_given_with_former(service)))
 				? service->started_program
 				: service->program.sha256,
 			sizeof delivery->started);
@@ -141,7 +155,10 @@ void blx__agent_delivery_report(const struct blx__agent_entry *entry,
 		return;
 	}
 	service->awaits_program = awaits_program(entry);
-	if (step->seen == BLX_SERVICE_STOPPED && !entry->wish.owned) {
+	/* A service that only moves may need its program on the next host. */
+	if (step->seen == BLX_SERVICE_STOPPED && !entry->wish.owned &&
+		(service->wanted != BLX_SERVICE_RUNNING ||
+			!blx__service_has_former_program(service))) {
 		memset(service->started_program, 0, sizeof service->started_program);
 	} else if (delivery->is_known || step->seen == BLX_SERVICE_RUNNING) {
 		memcpy(service->started_program, delivery->started,

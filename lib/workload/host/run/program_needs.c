@@ -155,7 +155,7 @@ static void draft_add(
 	}
 }
 
-/* A unit may run on with the program of an earlier definition. */
+/* A unit may run on with the program of an earlier definition, and fail over with it. */
 static int draft_read_service(
 	const struct blx__program_needs *needs, struct draft *draft, const struct blx__item *item)
 {
@@ -170,6 +170,9 @@ static int draft_read_service(
 
 		memcpy(need->program.sha256, service->started_program, sizeof need->program.sha256);
 		need->level = BLX__NEED_KEPT;
+		if (blx__service_has_former_program(service)) { /* so that the host reports it */
+			(void)snprintf(need->service, sizeof need->service, "%.63s", draft->name);
+		}
 	}
 	return rv;
 }

@@ -15,6 +15,8 @@
 #include "workload/leader/decide/stop_order.h"
 #include "placement/order.h"
 #include "store/record/service/explanation.h"
+#include "store/record/service/definition.h"
+#include "store/record/service/program.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -100,11 +102,32 @@ static bool choose_last_host(const struct blx__hand *hand, const struct blx__sce
 	return true;
 }
 
+/* A service that has lost its node takes its former program along, if no node that fits has the
+ * new one. On success the hand's record has that program. */
+static bool choose_with_former_program(
+	struct blx__hand *hand, const char *from, const char *avoid, char ret_node[BLX_NAME_SIZE])
+{
+	struct blx__service *record = hand->service;
+	struct blx__program defined = record->program;
+	struct blx__why why;
+
+	if (!blx__service_has_former_program(record)) {
+		return false;
+	}
+	memcpy(record->program.sha256, record->started_program, sizeof defined.sha256);
+	if (choose(hand, from, avoid, ret_node, &why)) {
+		return true;
+	}
+	record->program = defined;
+	return false;
+}
+
 /* Gives the service to a node. from: the lost node that has it; NULL: none. avoid: a node to
  * exclude; if no node has the service, avoid is still the last resort. */
 static enum blx__placed give(struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves, const char *from, const char *avoid)
 {
+	struct blx__program defined;
 	char node[BLX_NAME_SIZE];
 	struct blx__why why;
 	struct blx__hand hand;
@@ -126,18 +149,22 @@ static enum blx__placed give(struct blx__scene *scene, const struct blx__scene_s
 	if (blx__program_delays_start(&hand, service, &why)) {
 		return blx__hand_no_place(&hand, moves, &why, from);
 	}
+	defined = hand.service->program;
 	if (!blx__hand_returns(&hand, service, node) && !choose_last_host(&hand, service, node) &&
-		!choose(&hand, from, avoid, node, &why)) {
+		!choose(&hand, from, avoid, node, &why) &&
+		!choose_with_former_program(&hand, from, avoid, node)) {
 		(void)blx__program_is_awaited(&hand, &why);
 		return blx__hand_no_place(&hand, moves, &why, from);
 	}
 	if (!blx__hand_take_unit(&hand, &why)) {
+		hand.service->program = defined;
 		return blx__hand_no_place(&hand, moves, &why, from);
 	}
 	if (blx__scene_is_taken(scene, node) || !blx__hand_assign(&hand, service, node)) {
 		blx__hand_drop(&hand);
 		return BLX__PLACED_LATER;
 	}
+	hand.service->program = defined; /* started_with tells the host which one to run */
 	blx__hand_occupy(&hand, node);
 	blx__hand_rely_on_no_recovery(&hand);
 	/* The service may be free only because its last node was not heard, so the move names
