@@ -478,6 +478,13 @@ static void observe_program(
 	}
 }
 
+/* The host's list forbids the unit, and its manager does not run. No status will ever come. */
+static bool has_never_begun(const struct blx__agent_entry *entry)
+{
+	return entry->refused.code == BLX_EPERM && entry->wish.seen != BLX_SERVICE_RUNNING &&
+	       entry->state.set_up == 0 && blx__agent_lacks_manager(entry);
+}
+
 static void view_of(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view)
 {
@@ -514,7 +521,7 @@ static void view_of(
 		.awaits_dependents = entry->next_stop.awaits_dependents,
 		.awaits_timeout = entry->next_stop.awaits_timeout,
 		.residue = entry->driver->is_tidy(entry) ? BLX__RESIDUE_NONE : BLX__RESIDUE_UNITS};
-	if (entry->has_no_manager && !blx__agent_is_answered(entry)) {
+	if (!blx__agent_is_answered(entry) && (entry->has_no_manager || has_never_begun(entry))) {
 		view->status = &inactive;
 	}
 	if (wish->job_state != BLX__JOB_NONE) {

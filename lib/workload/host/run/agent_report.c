@@ -5,7 +5,6 @@
 #include "core/base/assert.h"
 #include "core/base/format.h"
 #include "core/base/mem.h"
-#include "core/base/time.h"
 #include "store/kv/path.h"
 #include "store/record/table/names.h"
 #include "store/record/table/replace.h"
@@ -13,12 +12,10 @@
 #include "store/record/service/unit_report.h"
 #include "workload/host/run/agent_preflight.h"
 #include "workload/host/run/agent_programs.h"
+#include "workload/host/run/agent_user.h"
 
 #include <stdio.h>
 #include <string.h>
-
-/* A user's service manager that does not answer for this long is not running on this host. */
-#define NO_MANAGER_NS BLX__NS_PER_S
 
 /* A transaction may put 64 KiB of records. A row takes its name and at most this much more. */
 #define REPORT_BYTES_MAX ((size_t)56 * 1024)
@@ -167,16 +164,6 @@ void blx__agent_each_unfenceable(struct blx__agent *agent,
 	}
 }
 
-static bool lacks_manager(const struct blx__agent_entry *entry)
-{
-	const struct blx__agent *agent = entry->agent;
-
-	return strncmp(entry->manager, "user", strlen("user")) == 0 && entry->known &&
-	       entry->status.active == BLX_UNIT_LOST &&
-	       strcmp(entry->status.sub, BLX__SUB_HANGS) != 0 &&
-	       agent->ops->mono_ns(agent->data) - entry->silent_ns >= NO_MANAGER_NS;
-}
-
 /* Each change of the record renews the watch of a forbidden unit. The confirmation stands until its
  * first status. Otherwise the leader would change its explanation, and both would write for ever.
  */
@@ -204,7 +191,7 @@ static bool is_secured(const struct blx__agent_entry *entry)
 		       BLX_EINVAL; /* no unit has that name of its own here */
 	}
 	if (!blx__agent_is_down(entry) || blx__agent_is_busy(entry)) {
-		return lacks_manager(entry);
+		return blx__agent_lacks_manager(entry);
 	}
 	return entry->refused.code != 0 || (entry->watch.gated && !entry->watch.is_gate_pending);
 }
@@ -228,7 +215,8 @@ static bool runs_outside(const struct blx__agent_entry *entry)
 
 static void confirm_adoption(const struct blx__agent_entry *entry, struct blx__unit_row *row)
 {
-	bool is_known = blx__agent_is_answered(entry) || !entry->watching || lacks_manager(entry);
+	bool is_known = blx__agent_is_answered(entry) || !entry->watching ||
+			blx__agent_lacks_manager(entry);
 
 	row->gate = is_known ? entry->gate_token : 0;
 	/* Without a watch this host starts nothing either, and the record will say why. */

@@ -10,6 +10,19 @@
 #include <stdio.h>
 #include <string.h>
 
+/* A user's service manager that does not answer for this long is not running on this host. */
+#define NO_MANAGER_NS BLX__NS_PER_S
+
+bool blx__agent_lacks_manager(const struct blx__agent_entry *entry)
+{
+	const struct blx__agent *agent = entry->agent;
+
+	return strncmp(entry->manager, "user", strlen("user")) == 0 && entry->known &&
+	       entry->status.active == BLX_UNIT_LOST &&
+	       strcmp(entry->status.sub, BLX__SUB_HANGS) != 0 &&
+	       agent->ops->mono_ns(agent->data) - entry->silent_ns >= NO_MANAGER_NS;
+}
+
 /* ---- the request ---------------------------------------------------------------- */
 
 static bool is_delivered(const struct blx__service *service)

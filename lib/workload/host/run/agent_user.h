@@ -21,4 +21,7 @@ bool blx__agent_user_is_unreported(
 void blx__agent_user_report(const struct blx__agent_entry *entry, const struct blx__tree *tree,
 	struct blx__service *service);
 
+/* Returns whether the unit is of a user's service manager that does not run on this host. */
+bool blx__agent_lacks_manager(const struct blx__agent_entry *entry);
+
 #endif
