@@ -90,6 +90,9 @@ static void print_status(const struct ctx *ctx, const json_t *status)
 		out_table_add_field(
 			&table, "address", address_of(ctx, json_object_get(status, "address")));
 	}
+	FOREACH_ITEM (skipped, json_object_get(status, "skipped")) {
+		out_table_add_field(&table, "skipped", ctx_fill(ctx, skipped, "{node} {cause}"));
+	}
 	out_table_print(&table);
 	status_print_more(json_object_get(status, "copies"), columns);
 }

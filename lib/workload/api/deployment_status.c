@@ -14,6 +14,7 @@
 #include "store/record/deployment/serial.h"
 #include "store/record/table/value.h"
 #include "workload/api/deployment_inputs.h"
+#include "workload/api/deployment_skipped.h"
 #include "workload/api/deployment_vip.h"
 
 #include <inttypes.h>
@@ -410,14 +411,17 @@ static json_t *status_json(const struct status *status)
 	}
 	blx__version_failure(
 		target->detail[0] != '\0' ? target : last_of_operator(status), failure);
-	root = json_pack("{s:s, s:I, s:s, s:b, s:I, s:I, s:s, s:s, s:s, s:o, s:O, s:o, s:s, s:o}",
+	root = json_pack(
+		"{s:s, s:I, s:s, s:b, s:I, s:I, s:s, s:s, s:s, s:o, s:O, s:o, s:s, s:o, s:o}",
 		"name", status->name, "version", (json_int_t)target->version, "rollout",
 		rollout_of(status), "settled", is_settled(status), "ready",
 		(json_int_t)status->ready, "updated", (json_int_t)status->updated, "waits_for",
 		blx__deployment_waits[record->waits_for], "detail", record->detail, "failure",
 		failure, "definition", blx__deployment_definition(record, target), "copies",
 		status->copies, "versions", versions, "verdict",
-		blx__verdict_name(verdict_of(status)), "cause", cause_of(status));
+		blx__verdict_name(verdict_of(status)), "cause", cause_of(status), "skipped",
+		blx__deployment_skipped(status->verdicts->client, status->verdicts->until_ns,
+			status->name, record, status->copies));
 	return blx__deployment_add_inputs(record, blx__vip_status_add(&status->vip, record, root));
 }
 
@@ -549,7 +553,7 @@ static int judge_retried(const struct wait *wait, blx_error *error)
 	const struct blx__deployment *record = &status->record;
 	int64_t waited_ms = (int64_t)(blx__client_now_ns() - wait->begun_ns) / BLX__NS_PER_MS;
 	bool is_stuck = status->stuck > 0 || record->waits_for == BLX__WAITS_FOR_CAPACITY ||
- record->waits_for == BLX__WAITS_FOR_PROGRAM;
+			record->waits_for == BLX__WAITS_FOR_PROGRAM;
 	const char *cause = status->stuck == 0 && record->detail[0] != '\0' ? record->detail
 			    : status->cause[0] != '\0'                      ? status->cause
 						       : "its copies have yet to get healthy";

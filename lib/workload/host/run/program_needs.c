@@ -3,11 +3,12 @@
 
 #include "core/base/mem.h"
 #include "core/base/program_dir.h"
-#include "placement/place.h"
+#include "placement/lasting.h"
 #include "store/kv/path.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/deployment/deployment.h"
 #include "store/record/service/host_id.h"
+#include "store/record/service/definition.h"
 #include "store/record/service/program.h"
 
 #include <stdio.h>
@@ -119,23 +120,14 @@ void blx__program_needs_finish(struct blx__program_needs *needs)
 static bool may_get(const struct blx__program_needs *needs, const struct blx__service *service)
 {
 	struct blx__place_request request = blx__place_request_of(NULL, service);
-	uint64_t lasting = UINT64_C(1) << BLX__REASON_TAINT | UINT64_C(1) << BLX__REASON_UNMANNED;
 	uint64_t reasons;
 
 	if (needs->model == NULL ||
 		blx__host_is((struct blx__host_id){needs->node, 0}, service->owner, 0)) {
 		return true;
 	}
-	for (size_t i = 0; i < service->constraints_count; i++) {
-		int kind = service->constraints[i].kind;
-
-		if (kind != BLX__CONSTRAINT_APART_FROM && kind != BLX__CONSTRAINT_TOGETHER_WITH &&
-			kind != BLX__CONSTRAINT_MAX_PER_NODE && kind != BLX__CONSTRAINT_SPREAD) {
-			lasting |= UINT64_C(1) << (BLX__REASON_CONSTRAINT + i);
-		}
-	}
 	reasons = blx__place_reasons(needs->model, &request, needs->node);
-	return reasons == UINT64_MAX || (reasons & lasting) == 0;
+	return reasons == UINT64_MAX || (reasons & blx__lasting_reasons(&request)) == 0;
 }
 
 /* Adds the program of draft->service, if it has one. */
@@ -171,7 +163,8 @@ static int draft_read_service(
 		memcpy(need->program.sha256, service->started_program, sizeof need->program.sha256);
 		need->level = BLX__NEED_KEPT;
 		if (blx__service_has_former_program(service)) { /* so that the host reports it */
-			(void)snprintf(need->service, sizeof need->service, "%.63s", draft->name);
+			memcpy(need->service, draft->name,
+				strnlen(draft->name, sizeof need->service - 1));
 		}
 	}
 	return rv;
