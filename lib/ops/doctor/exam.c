@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/doctor/exam.h"
 
+#include "core/base/shell_word.h"
 #include "ops/base/json.h"
 
 #include <stdarg.h>
@@ -9,7 +10,6 @@
 
 #define REMEDY_SIZE 1024
 #define SVC_SET     "\"blixard svc set NAME"
-#define PLAIN_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.@:/"
 
 /* A word in capitals is one of struct subject, or else stands for the operator's choice.
  * tests/docs/advice.py checks the commands. */
@@ -155,6 +155,12 @@ static const struct {
 	[SERVICE] = {"service", "See \"blixard svc status NAME\", and \"blixard logs NAME\"."},
 	[PLACE] = {"place", "Make room or add a node. \"blixard node ls\" shows what is free, and "
 			    "\"blixard svc show NAME\" what it needs."},
+	[OVERBOOKED] = {"place",
+		"Migrate a service away from that node, or lower its cpu or memory. \"blixard node "
+		"ls\" shows what is free."},
+	[HOST_UNFIT] = {"place",
+		"Prepare that host, or keep the deployment off it: \"blixard deploy "
+		"set NAME --not-on NODE\"."},
 	[MIGRATION] = {"migration",
 		"See \"blixard migrate show ID\". \"blixard migrate abort ID\" rolls it back."},
 	[DRAIN] = {"drain", "\"blixard migrate history\" shows moves that have failed, and "
@@ -185,6 +191,7 @@ static const struct {
 				      "constraints\", with the right ones as options."},
 	[INPUT] = {"input",
 		"Create it with \"blixard secret put NAME\", or remove it from the definition."},
+	[INPUT_SIZE] = {"input", "Put its larger files on the hosts, or into its program."},
 	[INPUT_FILE] = {"input", "Create it with \"blixard kv put PATH - <FILE\", or remove it "
 				 "from the definition."},
 	[INPUT_WITHHELD] = {"input",
@@ -336,17 +343,9 @@ static const char *const remedies_after_removal[sizeof checks / sizeof checks[0]
 
 const char *blx__exam_word(const char *name, char ret_word[EXAM_WORD_SIZE])
 {
-	char *end = ret_word;
+	const char *word = blx__shell_word(name, ret_word, EXAM_WORD_SIZE);
 
-	if (name[strspn(name, PLAIN_CHARS)] == '\0' || strlen(name) >= BLX_NAME_SIZE) {
-		return name;
-	}
-	*end++ = '\'';
-	for (; *name != '\0'; name++) {
-		end = stpcpy(end, *name == '\'' ? "'\\''" : (const char[]){*name, '\0'});
-	}
-	memcpy(end, "'", sizeof "'");
-	return ret_word;
+	return word != NULL ? word : "...";
 }
 
 /* Returns the value of a word of a remedy; NULL: it is an ordinary word, or its value is unknown.

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/input/delivery.h"
 
+#include "core/base/shell_word.h"
 #include "store/record/input/delivery_parts.h"
 #include "store/record/input/file_options.h"
 #include "store/record/input/kept.h"
@@ -25,6 +26,17 @@ static const char *dict_of(const struct blx__service *service, enum blx__input_k
 					   : service->files;
 }
 
+/* A record cuts the message, which must not happen between the quotes of the path. */
+static int fail_for_file(const char *path, blx_error *error)
+{
+	char buffer[64];
+	const char *word = blx__shell_word(path, buffer, sizeof buffer);
+
+	return blx__error_set(error, BLX_ENOENT,
+		"there is no file %.128s; create it by \"blixard kv put %s - <FILE\"", path,
+		word != NULL ? word : "PATH");
+}
+
 int blx__delivery_check(
 	const struct blx__service *service, const struct blx__tree *tree, blx_error *error)
 {
@@ -43,10 +55,7 @@ int blx__delivery_check(
 					source, source);
 			}
 			if (item == NULL) {
-				return blx__error_set(error, BLX_ENOENT,
-					"there is no file %.128s; create it by \"blixard kv put "
-					"%.128s - <FILE\"",
-					source, source);
+				return fail_for_file(source, error);
 			}
 			len += item->value_len;
 		}
