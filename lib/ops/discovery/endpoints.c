@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/discovery/endpoints.h"
 
+#include "core/base/host_text.h"
 #include "core/base/opts.h"
 #include "ops/base/json.h"
 #include "ops/base/pager.h"
@@ -83,7 +84,7 @@ const char *blx__node_host(const char *name, const json_t *labels, const json_t 
 			(void)blx__host_split(blx__field_string(member, "address"), ret_host);
 		}
 	}
-	return blx__is_plain_host(ret_host) ? ret_host : "";
+	return blx__is_host(ret_host) ? ret_host : "";
 }
 
 static int status_read(struct resolver *resolver, uint32_t timeout_ms, blx_error *error)

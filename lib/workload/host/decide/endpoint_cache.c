@@ -3,7 +3,7 @@
 
 #include "core/base/array.h"
 #include "core/base/assert.h"
-#include "core/base/endpoint_text.h"
+#include "core/base/host_text.h"
 #include "core/base/list.h"
 #include "core/base/mem.h"
 #include "core/base/table.h"
@@ -163,7 +163,7 @@ static void find_address(struct instance *instance, const struct blx__endpoint_s
 	if (member != NULL) {
 		(void)blx__host_split(member, address);
 	}
-	if (!blx__is_plain_host(address)) {
+	if (!blx__is_host(address)) {
 		address[0] = '\0';
 	}
 }
