@@ -144,6 +144,7 @@ static void run_services(blx_client *client, sem_t *done)
 	RUN(migrate_schema, client, &(int){0});
 	RUN(press_return, client);
 	RUN(blx_allow_list_ask, client, "absent", NULL, 0, &(char *){NULL});
+	RUN(blx_service_obstacles, client, "[]", 0, &(char *){NULL});
 	no_bus.bus_address = "unix:path=/nonexistent";
 	rv = blx_unit_files_get(&no_bus, "web.service", &files, &error);
 	printf("blx_unit_files_get fails: %d\n", rv == BLX_ECONNECT || rv == BLX_ENOSYS);
@@ -215,7 +216,7 @@ static void run_blackbox(
 
 static void run_doctor(blx_client *client)
 {
-	blx_doctor_opts opts = {.size = sizeof opts, .flags = 2};
+	blx_doctor_opts opts = {.size = sizeof opts, .flags = 4};
 	blx_report *report = NULL;
 	blx_http *http = NULL;
 	char *json = NULL;

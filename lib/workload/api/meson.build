@@ -16,6 +16,8 @@ lib_workload_api_service = static_library('blx-workload-api-service',
     'allow_ask.c', 'channel.c', 'channel_open.c', 'job.c', 'job_status.c', 'secret.c',
     'program_pack.c', 'program_upload.c',
     'exec.c', 'exec_relay.c',
+    'obstacles/hosts.c', 'obstacles/inquiry.c', 'obstacles/names.c', 'obstacles/node_fields.c',
+    'obstacles/nodes.c', 'obstacles/obstacles.c', 'obstacles/ports.c', 'obstacles/subjects.c',
     'service_release.c'),
   dependencies: [dep_jansson, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

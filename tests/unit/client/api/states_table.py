@@ -70,7 +70,7 @@ READS = set("""
     blx_service_logs_open blx_vm_balloon blx_vm_console_open blx_vm_inspect blx_vm_logs_open
     blx_region_diff blx_region_status blx_lease_renew_async blx_service_release blx_staleness_get
     blx_node_schedule_backups blx_snapshot_save_stale blx_secret_list
-    blx_allow_list_ask blx_deployment_status blx_deployment_wait blx_job_status blx_job_wait
+    blx_allow_list_ask blx_deployment_status blx_deployment_wait blx_job_status blx_job_wait blx_service_obstacles
     blx_snapshot_save blx_sql_query blx_status blx_view_values blx_view_groups blx_watch_open
 """.split())
 
@@ -154,7 +154,7 @@ TEXTS_OF = {
     ("blx_txn_define", "definition"): "{}", ("blx_definition_defaults", "field"): "constraints",
     ("blx_deployment_define", "name"): "copied", ("blx_deployment_define", "definition"): r"{\"copies\":0}",
     ("blx_job_define", "name"): "timed", ("blx_job_define", "definition"): r"{\"suspended\":true}",
-    ("blx_txn_define_job", "definition"): "{}",
+    ("blx_txn_define_job", "definition"): "{}", ("blx_service_obstacles", "question"): "{}",
     ("blx_deployment_set", "changes"): r"{\"copies\":0}",
     ("blx_txn_define_deployment", "definition"): r"{\"copies\":0}",
     ("blx_parse_quantity", "text"): "1", ("blx_parse_bool", "text"): "1",
