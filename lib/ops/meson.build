@@ -54,13 +54,14 @@ endif
 ops_sources += files('apply/after.c', 'apply/copies.c', 'apply/jobs.c', 'doctor/findings_copies.c', 'doctor/runners.c')
 ops_sources += files('apply/apply.c', 'apply/definition.c', 'apply/desired.c', 'apply/desired_path.c',
   'apply/dump.c', 'apply/plan.c', 'apply/problems.c', 'apply/run.c', 'apply/run_check.c',
-  'apply/run_names.c', 'apply/run_ports.c', 'apply/shape.c', 'apply/slips.c', 'apply/slips_data.c', 'apply/slips_words.c',
+  'apply/run_names.c', 'apply/shape.c', 'apply/slips.c', 'apply/slips_data.c',
+  'apply/slips_words.c',
   'apply/stored.c', 'apply/syntax.c',
   'apply/syntax_format.c', 'apply/names.c', 'apply/syntax_json.c')
 ops_sources += files('apply/file_entry.c', 'apply/run_templates.c')
 ops_sources += files('apply/effects.c', 'apply/files.c', 'apply/nodes.c', 'apply/on.c', 'apply/plan_files.c', 'apply/readiness.c',
   'apply/readiness_job.c', 'apply/readiness_rollout.c',
-  'apply/misplaced.c', 'apply/run_act.c', 'apply/run_lists.c', 'apply/sources.c', 'apply/wait.c')
+  'apply/misplaced.c', 'apply/run_act.c', 'apply/run_obstacles.c', 'apply/sources.c', 'apply/wait.c')
 if dep_yaml.found()
   ops_sources += files('apply/syntax_yaml.c', 'apply/yaml_write.c')
 else

@@ -124,9 +124,7 @@ static bool service_needs_restart(
 	bool has_first_inputs =
 		blx__field_number(record, "started_with") == 0 && subject_changes(subject, inputs);
 
-	if (has_new_file || subject->fields != NULL) {
-		subject_mark(search, subject, "changed");
-	} else if (is_restarting(record)) {
+	if (!has_new_file && subject->fields == NULL && is_restarting(record)) {
 		return false;
 	}
 	/* After an earlier change of a file, this one may bring back the content that runs. */
@@ -292,6 +290,9 @@ static void search_subject(struct search *search, size_t section, const char *na
 		search_restart(search, &subject);
 	} else if (section == SECTION_DEPLOYMENTS) {
 		search_version(search, &subject);
+	} else if (subject.fields == NULL &&
+		   json_object_get(search->touched[SECTION_JOBS], name) != NULL) {
+		subject_mark(search, &subject, "outdated");
 	}
 	search_note(search, json_array_append_new(search->effects->awaited, subject.item));
 }

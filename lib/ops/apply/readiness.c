@@ -34,6 +34,21 @@ struct readiness blx__readiness_unreadable(struct readiness_pass *pass, const bl
 		why->code == BLX_EPERM ? PATIENCE_LONG : PATIENCE_NONE, "%s", why->message);
 }
 
+bool blx__readiness_is_first(struct readiness_pass *pass, const char *name)
+{
+	return json_object_get(pass->requested, name) == NULL &&
+	       json_object_set(pass->requested, name, json_true()) == 0;
+}
+
+void blx__readiness_note_request(
+	struct readiness_pass *pass, const char *name, const blx_error *why)
+{
+	if (why->code == BLX_ECANCELED || blx_err_is_temporary(why->code)) {
+		(void)json_object_del(pass->requested, name);
+		(void)blx__readiness_unreadable(pass, why);
+	}
+}
+
 json_t *blx__readiness_status(
 	struct readiness_pass *pass, status_fn *read, const char *name, blx_error *error)
 {
@@ -94,19 +109,6 @@ static struct readiness stop_judge(
 	return blx__unready(PATIENCE_ALL, "%s", verdict.cause);
 }
 
-/* Returns whether it has failed under the token from before the run, at most `more` times since.
- * The other marks of a start do not tell, because a retry changes them before its outcome. */
-static bool is_old_failure(const json_t *awaited, const blx_record *record, int more)
-{
-	const json_t *before = json_object_get(awaited, "before");
-
-	return before != NULL && blx__has_failed(record) &&
-	       blx_record_integer(record, "epoch") ==
-		       json_integer_value(json_object_get(before, "epoch")) &&
-	       blx_record_integer(record, "failures") <=
-		       json_integer_value(json_object_get(before, "failures")) + more;
-}
-
 /* Of a service or VM that is ready. Who may not read the nodes gets no answer about them. */
 static struct readiness place_judge(
 	struct readiness_pass *pass, const char *name, const blx_record *record)
@@ -155,6 +157,36 @@ static void restart_judge(const blx_record *record, struct readiness *readiness)
 	blx_free(text);
 }
 
+static int restart_request(
+	struct readiness_pass *pass, const char *name, const blx_record *record, blx_error *error)
+{
+	return blx_record_kind_of(record) == BLX_RECORD_VM
+		       ? blx_vm_restart(pass->verdicts.client, name, NULL, error)
+		       : blx_service_restart(pass->verdicts.client, name, NULL, error);
+}
+
+/* Of what the run has neither started nor restarted. Its failure may be that of an older
+ * definition, or its cause may have gone. So the wait makes a request, and takes its outcome. */
+static void failure_judge(struct readiness_pass *pass, const char *name, const blx_record *record,
+	struct readiness *readiness)
+{
+	bool has_failed = blx__has_failed(record) &&
+			  blx_record_integer(record, "wanted") == BLX_SERVICE_RUNNING;
+	bool is_open =
+		blx_record_integer(record, "restart") > blx_record_integer(record, "restarted");
+	blx_error why = BLX_ERROR_INIT;
+
+	if (has_failed && blx__readiness_is_first(pass, name)) {
+		is_open = restart_request(pass, name, record, &why) == 0;
+		blx__readiness_note_request(pass, name, &why);
+	} else if (json_object_get(pass->requested, name) != NULL) {
+		restart_judge(record, readiness);
+	}
+	if (has_failed && is_open) {
+		readiness->patience = PATIENCE_LONG;
+	}
+}
+
 /* A service with "reload" must have the secrets and files of the store. */
 static struct readiness reload_judge(struct readiness_pass *pass, const blx_record *record)
 {
@@ -199,19 +231,8 @@ static struct readiness start_judge(
 	int is_pending = 0;
 
 	if (!readiness.is_ready) {
-		/* The failure may be that of the previous definition. So may one more, by a start
-		 * that was in flight at the commit. Refused data counts as no failure, so only
-		 * time tells that the host has refused it again. */
-		if (json_object_get(awaited, "changed") != NULL &&
-			is_old_failure(awaited, record, 1)) {
-			readiness.patience =
-				blx_record_integer(record, "reason") == BLX_REASON_NO_DATA
-					? PATIENCE_LONG
-					: PATIENCE_ALL;
-		} else if (is_old_failure(awaited, record, 0) &&
-			   readiness.patience < PATIENCE_SHORT) {
-			/* The failure is older than the run, and its cause may just have gone. */
-			readiness.patience = PATIENCE_SHORT;
+		if (json_object_get(awaited, "before") != NULL) {
+			failure_judge(pass, blx__field_string(awaited, "name"), record, &readiness);
 		}
 		return readiness;
 	}

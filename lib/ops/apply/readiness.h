@@ -34,8 +34,7 @@ struct readiness_pass {
 	struct verdicts verdicts;
 	struct prerequisites prerequisites;
 	int64_t deadline_ms;    /* of the wait */
-	json_t *failed_before;  /* borrowed; by deployment, see retry_judge() */
-	int64_t begun_ms;       /* of the wait */
+	json_t *requested;      /* borrowed; the set of the names that get no further request */
 	blx_place_model *model; /* owned; read at its first use */
 	bool lacks_model;       /* it cannot be read */
 	blx_error error;        /* of a failed read, which ends the pass */
@@ -56,6 +55,13 @@ struct readiness blx__readiness_of_record(
 
 /* An error that concerns only this record is its cause. Any other one ends the pass. */
 struct readiness blx__readiness_unreadable(struct readiness_pass *pass, const blx_error *why);
+
+/* A wait makes at most one request for a name. Returns whether that is still to be made. */
+bool blx__readiness_is_first(struct readiness_pass *pass, const char *name);
+/* Takes the error of that request, which may have no code. A refusal leaves the failure as it is;
+ * after a temporary error the next pass tries again. */
+void blx__readiness_note_request(
+	struct readiness_pass *pass, const char *name, const blx_error *why);
 
 typedef int status_fn(blx_client *client, const char *name, const blx_read_opts *opts,
 	char **ret_json, blx_error *error);

@@ -8,9 +8,6 @@
 /* The least time for the wait for a rollout to read its records. */
 #define CONFIRM_MIN_MS 1000
 
-/* The default of update.deadline, which a status leaves out. */
-#define DEADLINE_MS 300000
-
 /* Of a deployment that is not settled. */
 static struct readiness rollout_judge(struct readiness_pass *pass, const json_t *status)
 {
@@ -33,6 +30,9 @@ static struct readiness rollout_judge(struct readiness_pass *pass, const json_t 
 	}
 	if (blx__field_is(status, "rollout", "AwaitingCapacity")) {
 		return blx__unready(patience, "it waits for a node: %s", detail);
+	}
+	if (blx__field_is(status, "rollout", "AwaitingProgram")) {
+		return blx__unready(patience, "it waits for its program: %s", detail);
 	}
 	if (cause[0] == '\0' && detail[0] == '\0') {
 		return blx__unready(patience, "its copies are being replaced");
@@ -98,69 +98,25 @@ static struct readiness ended_judge(
 	return readiness;
 }
 
-static struct readiness copy_judge(struct readiness_pass *pass, const char *name)
+/* Of a failed version with no complete one before it. If it had failed before the run, its cause
+ * may have gone. So the wait makes a new version, whose state is the outcome. */
+static struct readiness failed_judge(
+	struct readiness_pass *pass, const json_t *awaited, const json_t *status, bool is_first)
 {
+	const char *name = blx__field_string(awaited, "name");
+	const char *failure = blx__field_string(status, "failure");
+	bool is_old =
+		json_equal(json_object_get(awaited, "version"), json_object_get(status, "version"));
 	blx_error why = BLX_ERROR_INIT;
-	struct readiness readiness;
-	blx_record *record = NULL;
-	int rv = blx_record_get(pass->verdicts.client, BLX_RECORD_SERVICE, name,
-		&pass->verdicts.opts, &record, &why);
 
-	if (rv != 0) {
-		return rv == BLX_ENOENT
-			       ? READY
-			       : blx__readiness_unreadable(pass, &why); /* it was replaced */
+	if (is_old && is_first && blx_rollout_restart(pass->verdicts.client, name, 0, &why) == 0) {
+		return blx__unready(
+			PATIENCE_ALL, "its failed version is being tried again: %s", failure);
 	}
-	readiness = blx__readiness_of_record(pass, name, record);
-	blx_record_free(record);
-	return blx__unready(readiness.patience, "%s: %s", name, readiness.cause);
-}
-
-/* Notes the version that had failed when the wait first saw the deployment, or 0. */
-static bool has_failed_before(struct readiness_pass *pass, const json_t *status)
-{
-	const char *name = blx__field_string(status, "name");
-	json_t *version = json_object_get(status, "version");
-
-	if (json_object_get(pass->failed_before, name) == NULL) {
-		(void)json_object_set_new(pass->failed_before, name,
-			json_integer(blx__is_retried(status) ? json_integer_value(version) : 0));
-	}
-	return json_equal(json_object_get(pass->failed_before, name), version);
-}
-
-/* A failure from before the wait says nothing about copies that keep trying: an operator may have
- * mended its cause, even so lately that the hosts have yet to notice. */
-static struct readiness retry_judge(struct readiness_pass *pass, const json_t *status)
-{
-	const json_t *copies = json_object_get(status, "copies");
-	const json_t *deadline = json_object_get(
-		json_object_get(json_object_get(status, "definition"), "update"), "deadline");
-	int64_t late_ms = blx__timeout_clock_ms() - pass->begun_ms - PATIENCE_SHORT;
-	const char *cause = blx__field_string(status, "cause");
-	struct readiness worst = blx__unready(PATIENCE_ALL, "%s",
-		cause[0] != '\0' ? cause : "its copies have yet to get healthy");
-
-	if (blx__field_is(status, "waits_for", "Capacity")) {
-		worst = blx__unready(PATIENCE_NONE, "%s", blx__field_string(status, "detail"));
-	}
-	for (size_t i = 0; i < json_array_size(copies) && worst.patience > PATIENCE_NONE; i++) {
-		const json_t *copy = json_array_get(copies, i);
-
-		if (blx__field_is(copy, "verdict", "Down") &&
-			!json_is_true(json_object_get(copy, "withdrawn"))) {
-			struct readiness one = copy_judge(pass, blx__field_string(copy, "name"));
-
-			worst = one.patience < worst.patience ? one : worst;
-		}
-	}
-	if (late_ms >= (deadline != NULL ? json_integer_value(deadline) : DEADLINE_MS)) {
-		worst.patience = PATIENCE_NONE;
-	}
-	return blx__unready(late_ms < 0 ? PATIENCE_ALL : worst.patience, "%s: %s",
-		worst.patience == PATIENCE_ALL ? "its failed version is being tried again"
-					       : "its version has failed",
-		worst.cause);
+	blx__readiness_note_request(pass, name, &why);
+	/* The leader may be about to make a version for a file that the run has put. */
+	return blx__unready(
+		PATIENCE_SHORT, "its %sversion has failed: %s", is_old ? "" : "new ", failure);
 }
 
 struct readiness blx__readiness_of_deployment(struct readiness_pass *pass, const json_t *awaited)
@@ -170,12 +126,12 @@ struct readiness blx__readiness_of_deployment(struct readiness_pass *pass, const
 	json_t *status = blx__readiness_status(pass, blx_deployment_status, name, &why);
 	bool is_stopped = blx__field_is(json_object_get(status, "definition"), "wanted", "Stopped");
 	struct readiness readiness;
-	bool is_old_failure;
+	bool is_first;
 
 	if (status == NULL) {
 		return blx__readiness_unreadable(pass, &why);
 	}
-	is_old_failure = has_failed_before(pass, status);
+	is_first = blx__readiness_is_first(pass, name);
 	if (is_stopped != (json_object_get(awaited, "stops") != NULL)) {
 		readiness = blx__unready(
 			PATIENCE_NONE, "it was %s meanwhile", is_stopped ? "stopped" : "started");
@@ -183,11 +139,7 @@ struct readiness blx__readiness_of_deployment(struct readiness_pass *pass, const
 		readiness = blx__unready(PATIENCE_SHORT, "%s" UNCONFIRMED,
 			blx__field_string(blx__copy_unconfirmed(status), "name"));
 	} else if (blx__is_retried(status)) {
-		/* The leader may be about to make a version for a file that the run has put. */
-		readiness = is_old_failure
-				    ? retry_judge(pass, status)
-				    : blx__unready(PATIENCE_SHORT, "its new version has failed: %s",
-					      blx__field_string(status, "failure"));
+		readiness = failed_judge(pass, awaited, status, is_first);
 	} else if (is_settled(status) || blx__field_is(status, "rollout", "Failed") ||
 		   blx__field_is(status, "rollout", "Reverted")) {
 		readiness = ended_judge(pass, awaited, status);

@@ -336,18 +336,15 @@ static int run_follow_up(struct run *run, int code)
 		return blx__error_set_write(run->error, rv, BLX_OUTCOME_NONE,
 			"find what needs a restart: %s", blx_strerror(rv));
 	}
-	if (run->client != NULL) {
-		blx__run_warn_of_names(run);
-		blx__run_warn_of_lists(run);
-	} else {
+	if (run->client == NULL) {
 		blx__run_warn_of_misspelt_names(run);
 	}
 	if (code == 0) {
-		blx__run_warn_of_ports(run);
 		run_warn_of_split_files(run);
 		run_warn_of_passed_data(run);
 	}
 	rv = rv != 0 || code != 0 ? rv : blx__run_await_programs(run);
+	rv = rv != 0 ? rv : blx__run_find_obstacles(run);
 	if (rv == 0 && (run->opts.flags & BLX_APPLY_RESTART) != 0) {
 		blx_error first = *run->error;
 
@@ -426,8 +423,8 @@ json_t *blx__run_result(const struct run *run)
 {
 	bool has_begun = run->applied + run->unknown > 0;
 
-	return json_pack(
-		"{s:s, s:b, s:o, s:I, s:I, s:I, s:[], s:o, s:o, s:o, s:o, s:O*, s:O*, s:O*, s:O}",
+	return json_pack("{s:s, s:b, s:o, s:I, s:I, s:I, s:[], s:o, s:o, s:o, s:o, s:O*, s:O*, "
+			 "s:O*, s:O*, s:O}",
 		"plan", run->plan.id, "applied",
 		run->applied > 0 && run->applied == run->plan.count, "revision",
 		run->applied > 0 ? json_integer((json_int_t)run->revision) : json_null(),
@@ -439,7 +436,8 @@ json_t *blx__run_result(const struct run *run)
 		names_of(run->restarted), "left_stopped", names_of(run->effects.left_stopped),
 		"restart_pending", names_of(run->effects.restart_pending), "unlisted",
 		json_array_size(run->unlisted) > 0 ? run->unlisted : NULL, "unasked",
-		json_array_size(run->unasked) > 0 ? run->unasked : NULL, "programs",
+		json_array_size(run->unasked) > 0 ? run->unasked : NULL, "notes",
+		json_array_size(run->notes) > 0 ? run->notes : NULL, "programs",
 		json_array_size(run->programs) > 0 ? run->programs : NULL, "changes",
 		run->plan.changes);
 }
@@ -451,6 +449,7 @@ void blx__run_finish(struct run *run)
 	json_decref(run->restarted);
 	json_decref(run->unlisted);
 	json_decref(run->unasked);
+	json_decref(run->notes);
 	json_decref(run->programs);
 	blx__plan_finish(&run->plan);
 	blx__stored_finish(&run->stored);

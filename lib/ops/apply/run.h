@@ -23,9 +23,9 @@ struct run {
 	uint64_t revision;      /* of the last one */
 	struct effects effects; /* of a plan that is applied whole, or would be */
 	json_t *stopped;  /* owned; those of plan.stops that were told to stop; NULL: not begun */
-	json_t *unlisted; /* owned; as in docs/schema/apply.json, like the next; NULL: not checked
-			   */
+	json_t *unlisted; /* owned; as in docs/schema/apply.json, like the next two; may be NULL */
 	json_t *unasked;
+	json_t *notes;
 	json_t *restarted; /* owned; taken from effects.restart_pending; NULL: not begun */
 	json_t *programs;  /* owned; as in docs/schema/apply.json; NULL: not begun */
 };
@@ -60,20 +60,13 @@ int blx__run_say_stops(struct run *run, int code);
  * Returns 0, or a code and run->error. */
 int blx__run_restart_pending(struct run *run);
 
-/* Warns of each node, service, VM, secret and file that a change names, and that does not exist.
- * Only the first constraint or input with such a name gets the warning. A failed read ends the
- * search. */
-void blx__run_warn_of_names(struct run *run);
+/* Reports the obstacles of the entries, whether they change or not, as warnings or as run->notes.
+ * Sets run->unlisted and run->unasked, and gives a pending restart its "obstacle". Returns 0, or
+ * BLX_ECANCELED and run->error. */
+int blx__run_find_obstacles(struct run *run);
 
 /* For a run without a cluster, which may have what the files lack. Warns only of names in "after"
  * that look like those of units, or nearly like those of entries. */
 void blx__run_warn_of_misspelt_names(const struct run *run);
-
-/* Warns of each changed definition whose ports are not free on enough nodes. */
-void blx__run_warn_of_ports(struct run *run);
-
-/* Warns of the nodes whose list of allowed units lacks a line for an entry that they may get,
- * whether the entry changes or not. Sets run->unlisted and run->unasked. Needs a client. */
-void blx__run_warn_of_lists(struct run *run);
 
 #endif

@@ -24,8 +24,7 @@ struct wait {
 	const json_t *awaited;
 	struct entry *entries; /* owned; one for each awaited item */
 	size_t count;
-	json_t *failed_before; /* owned; for the passes */
-	int64_t begun_ms;
+	json_t *requested; /* owned; for the passes */
 	int64_t deadline_ms;
 	int64_t read_ms; /* the end of the last pass without an error */
 };
@@ -79,8 +78,7 @@ static int wait_pass(struct wait *wait, bool is_whole, blx_error *error)
 			.opts = {sizeof(blx_read_opts), .consistency = BLX_READ_LINEARIZABLE}},
 		.prerequisites = {&pass.verdicts, PATIENCE_NONE, blx__readiness_with_job},
 		.deadline_ms = wait->deadline_ms,
-		.failed_before = wait->failed_before,
-		.begun_ms = wait->begun_ms,
+		.requested = wait->requested,
 		.error = BLX_ERROR_INIT};
 
 	for (size_t i = 0; i < wait->count && pass.error.code == 0; i++) {
@@ -204,8 +202,7 @@ int blx__apply_wait(blx_client *client, const struct desired *desired, const jso
 		.desired = desired,
 		.awaited = awaited,
 		.count = json_array_size(awaited),
-		.failed_before = json_object(),
-		.begun_ms = blx__timeout_clock_ms(),
+		.requested = json_object(),
 		.deadline_ms = blx__timeout_begin(timeout_ms),
 		.read_ms = blx__timeout_clock_ms()};
 	json_t *not_ready = json_array();
@@ -228,7 +225,7 @@ int blx__apply_wait(blx_client *client, const struct desired *desired, const jso
 	}
 	json_decref(not_ready);
 	json_decref(pending);
-	json_decref(wait.failed_before);
+	json_decref(wait.requested);
 	free(wait.entries);
 	return rv;
 }
