@@ -311,8 +311,13 @@ static void entry_read(struct reading *reading, const struct section *section,
 		return;
 	}
 	if (blx__section_has_nodes(section)) {
-		entry_add(reading, section, key,
-			blx__nodes_read(&reading->syntax, (const struct node *[]){key, value}));
+		json_t *entry =
+			blx__nodes_read(&reading->syntax, (const struct node *[]){key, value});
+
+		if (entry != NULL) {
+			blx__slips_warn_of_node(&reading->syntax, key, value);
+		}
+		entry_add(reading, section, key, entry);
 		return;
 	}
 	entry_add(reading, section, key,

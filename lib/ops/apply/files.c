@@ -289,6 +289,14 @@ static json_t *content_of_map(struct reading *reading, const char *base, const s
 		return refuse(reading, BLX_EINVAL, field,
 			"YAML would join its lines; write \"content: |\" to keep them");
 	}
+	if (value->is_cut) {
+		blx__problems_warn(reading->syntax->problems,
+			(struct place){reading->syntax->file, reading->line},
+			"file %.100s: content: \"%.60s\" ends at the \"#\", which begins a "
+			"comment; "
+			"quote the value, or put a blank behind the \"#\"",
+			reading->name, value->text);
+	}
 	warn_of_path(reading, base, value);
 	return content_of(reading, value->text, strlen(value->text));
 }

@@ -223,25 +223,6 @@ static void search_unit(
 	}
 }
 
-/* ---- empty values ----------------------------------------------------------------- */
-
-/* These are what a template leaves of a variable that is not set. prefix names the mapping. */
-static void search_empty(const struct search *search, const char *prefix, const struct node *map)
-{
-	for (size_t i = 0; map != NULL && map->kind == NODE_MAP && i < map->count; i += 2) {
-		const struct node *key = map->items[i];
-		const struct node *value = map->items[i + 1];
-
-		if (value->kind == NODE_EMPTY ||
-			(value->kind == NODE_STRING && value->text[0] == '\0')) {
-			blx__slip_warn(search, key,
-				"%s%s: the value is empty, so the default applies; write null if "
-				"that is meant",
-				prefix, key->text);
-		}
-	}
-}
-
 /* ---- constraints ------------------------------------------------------------------ */
 
 static void search_constraint(const struct search *search, const struct node *map)
@@ -348,12 +329,10 @@ static void search_check(const struct search *search, const struct node *check)
 {
 	const struct node *command = value_of(check, "command");
 
-	search_empty(search, "check: ", check);
 	search_mapping(search, "headers", check,
 		json_object_get(json_object_get(search->shape, "check"), "fields"));
-	if (field_of(check, "command") != NULL) {
-		blx__slips_of_command(search, "check: command", command);
-	} else if (command != NULL && command->kind == NODE_LIST && check->count == 2) {
+	if (command != NULL && command->kind == NODE_LIST && command->count == 0 &&
+		check->count == 2) {
 		blx__slip_warn(search, command,
 			"check: command: the list is empty, so nothing is checked");
 	}
@@ -404,7 +383,6 @@ void blx__slips_warn(struct syntax *syntax, const struct section *section, const
 {
 	const struct search search = {syntax, section, shape, name->text, has_auto_port(definition),
 		has_files_dir(definition)};
-	const struct node *command = field_of(definition, "command");
 	const struct node *env = field_of(definition, "env");
 	const struct node *check = field_of(definition, "check");
 	const struct node *constraints = field_of(definition, "constraints");
@@ -413,13 +391,9 @@ void blx__slips_warn(struct syntax *syntax, const struct section *section, const
 	for (size_t i = 0; free_mappings[i] != NULL; i++) {
 		search_mapping(&search, free_mappings[i], definition, shape);
 	}
-	search_empty(&search, "", definition);
-	search_empty(&search, "update: ", value_of(definition, "update"));
+	blx__slips_of_fields(&search, "", shape, definition);
 	if (section->record == BLX_RECORD_SERVICE) {
 		search_unit(&search, name, definition);
-	}
-	if (command != NULL) {
-		blx__slips_of_command(&search, "command", command);
 	}
 	if (env != NULL) {
 		blx__slips_of_env(&search, env);
@@ -431,6 +405,18 @@ void blx__slips_warn(struct syntax *syntax, const struct section *section, const
 	if (constraints != NULL) {
 		search_constraints(&search, constraints);
 	}
+}
+
+void blx__slips_warn_of_node(
+	struct syntax *syntax, const struct node *name, const struct node *fields)
+{
+	const struct search search = {.syntax = syntax,
+		.section = &blx__apply_sections[SECTION_NODES],
+		.name = name->text};
+	json_t *shape = json_pack("{s:{s:s}}", "fence_options", "type", "map");
+
+	blx__slips_of_fields(&search, "", shape, fields);
+	json_decref(shape);
 }
 
 void blx__slips_warn_of_ignored(

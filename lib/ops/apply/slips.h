@@ -10,6 +10,10 @@
 void blx__slips_warn(struct syntax *syntax, const struct section *section, const json_t *shape,
 	const struct node *name, const struct node *definition);
 
+/* Likewise for an entry of "nodes". */
+void blx__slips_warn_of_node(
+	struct syntax *syntax, const struct node *name, const struct node *fields);
+
 /* Likewise for an "x-" key at the top of a file. */
 void blx__slips_warn_of_ignored(
 	struct syntax *syntax, const struct node *name, const struct node *value);

@@ -18,7 +18,14 @@ struct search {
 __attribute__((format(printf, 3, 4))) void blx__slip_warn(
 	const struct search *search, const struct node *node, const char *format, ...);
 
-/* slips_words.c. command is a list or a scalar, and env a mapping. */
+/* slips_fields.c. prefix names the mapping, and shape has its rows. A field may lack its row. */
+void blx__slips_of_fields(const struct search *search, const char *prefix, const json_t *shape,
+	const struct node *map);
+
+/* slips_words.c. word is a scalar. is_free: it is any text, and no name or path. */
+void blx__slips_of_word(
+	const struct search *search, const char *field, const struct node *word, bool is_free);
+/* command is a list or a scalar, and env a mapping. */
 void blx__slips_of_command(
 	const struct search *search, const char *field, const struct node *command);
 void blx__slips_of_env(const struct search *search, const struct node *env);

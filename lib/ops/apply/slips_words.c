@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The slips in what a program gets word by word: its arguments and its variables. They come from
+/* The slips in single words, such as the arguments and the variables of a program. They come from
  * the habits of a shell, or from YAML, which splits, joins and cuts what has no quotes. */
 #include "ops/apply/slips_impl.h"
 
@@ -91,7 +91,9 @@ static bool warn_of_variable(
 		search->has_auto_port && memmem(variable, (size_t)len, "PORT", 4) != NULL
 			? "the number of a port is " PORT_REFERENCE
 			  "NAME}, with its name in capitals"
-			: "let /bin/sh -c do that, or use single quotes if the program does");
+		: strcmp(field, "env") == 0 || strstr(field, "command") != NULL
+			? "let /bin/sh -c do that, or use single quotes if the program does"
+			: "write the value itself, or use single quotes if the dollar is meant");
 	return true;
 }
 
@@ -121,6 +123,15 @@ static bool warn_of_comment(const struct search *search, const char *field, cons
 	return word->is_cut;
 }
 
+void blx__slips_of_word(
+	const struct search *search, const char *field, const struct node *word, bool is_free)
+{
+	if (!(is_free && warn_of_comment(search, field, word)) &&
+		!warn_of_template(search, field, word)) {
+		(void)warn_of_variable(search, field, word);
+	}
+}
+
 void blx__slips_of_env(const struct search *search, const struct node *env)
 {
 	for (size_t i = 0; i < env->count; i += 2) {
@@ -128,11 +139,6 @@ void blx__slips_of_env(const struct search *search, const struct node *env)
 		const struct node *value = env->items[i + 1];
 		const char *line_end = strchr(value->text, '\n');
 
-		if (warn_of_comment(search, "env", value) ||
-			warn_of_template(search, "env", value) ||
-			warn_of_variable(search, "env", value)) {
-			continue;
-		}
 		if (value->kind == NODE_PLAIN && blx__node_is_null(value)) {
 			blx__slip_warn(search, value,
 				"env: %.64s gets the string \"%s\"; quote that, or write \"\" for "
@@ -285,6 +291,7 @@ void blx__slips_of_command(
 	bool has_blanks = false;
 
 	search_program(search, field, command->count > 0 ? command->items[0] : command);
+	blx__slips_of_word(search, field, command->count > 0 ? command->items[0] : command, false);
 	for (size_t i = 1; i < command->count; i++) {
 		has_blanks = has_blanks || !command->items[i]->is_tight;
 	}

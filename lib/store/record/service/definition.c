@@ -4,6 +4,7 @@
 #include "core/base/crc32c.h"
 #include "store/record/table/fields.h"
 #include "store/record/input/inputs.h"
+#include "store/record/service/program.h"
 #include "store/record/table/words.h"
 
 #include <string.h>
@@ -101,4 +102,20 @@ bool blx__service_is_restart_pending(const struct blx__service *service)
 	       (blx__service_has_new_stop_timeout(service) || service->inputs_changed ||
 		       (service->started_with != 0 &&
 			       service->started_with != blx__service_command_digest(service)));
+}
+
+bool blx__service_has_former_program(struct blx__service *service)
+{
+	struct blx__program defined = service->program;
+	bool has;
+
+	if (!blx__service_has_program(service) || service->started_program[0] == '\0' ||
+		strcmp(service->started_program, defined.sha256) == 0 ||
+		blx__service_is_job(service) || service->restart > service->restarted) {
+		return false;
+	}
+	memcpy(service->program.sha256, service->started_program, sizeof defined.sha256);
+	has = blx__service_command_digest(service) == service->started_with;
+	service->program = defined;
+	return has;
 }
