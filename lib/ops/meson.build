@@ -29,7 +29,7 @@ ops_sources += files('discovery/dns_opts.c', 'discovery/endpoint_list.c', 'disco
   'discovery/render.c', 'discovery/targets.c')
 ops_sources += files('discovery/dns_names.c', 'discovery/draft.c')
 ops_sources += files('doctor/findings_fitness.c')
-ops_sources += files('apply/programs.c', 'apply/run_programs.c', 'doctor/findings_programs.c')
+ops_sources += files('apply/program_files.c', 'apply/programs.c', 'apply/run_programs.c', 'doctor/findings_programs.c')
 ops_sources += files('doctor/findings_dns.c', 'doctor/findings_job.c')
 if dep_dns.found()
   ops_sources += files('discovery/dns.c', 'discovery/dns_answer.c', 'discovery/dns_cache.c',
@@ -78,6 +78,16 @@ ops_sources += custom_target('runner', input: files('runner/balloon.sh', 'runner
   output: 'runner.inc', command: [embed, '@INPUT@'], capture: true)
 
 ops_deps = [dep_sqlite, dep_http, dep_dns, dep_yaml, dep_jansson, dep_openssl, dep_threads]
+# libarchive is loaded when a file names an archive, so only its headers are used here.
+if dep_archive.found()
+  ops_sources += files('apply/archive_libarchive.c')
+  ops_deps += [dep_archive.partial_dependency(compile_args: true, includes: true),
+    declare_dependency(compile_args: '-DBLX__ARCHIVE_DIR="@0@"'.format(
+      dep_archive.get_variable(pkgconfig: 'libdir', default_value: '/usr/lib')))]
+  ops_deps += cc.has_function('dlopen') ? [] : cc.find_library('dl')
+else
+  ops_sources += files('apply/archive_none.c')
+endif
 lib_ops = static_library('blx-ops', ops_sources, dependencies: ops_deps,
   objects: lib_kit.extract_objects('leave.c'),
   include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

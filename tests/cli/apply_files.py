@@ -10,6 +10,7 @@ import random
 import re
 import signal
 import subprocess
+import tarfile
 import tempfile
 import unittest
 
@@ -291,6 +292,29 @@ class Programs(Applying):
     def service(self, program, command="./serve", **fields):
         return {"services": {"app": {"program": program, "command": [command], **fields}}}
 
+    def archive(self, name, **modes):
+        """The mode None stands for a symbolic link."""
+        with tarfile.open(self.site / name, "w:gz" if name.endswith("gz") else "w") as archive:
+            for path, mode in modes.items():
+                entry = tarfile.TarInfo("./" + path.replace("_", "/"))
+                entry.mode, entry.type = mode or 0o777, tarfile.REGTYPE if mode else tarfile.SYMTYPE
+                archive.addfile(entry)
+        return self.site / name
+
+    def test_a_command_must_be_an_executable_file_of_its_program(self):
+        archive = self.archive("app.tar.gz", bin_serve=0o755, plain=0o644, current=None)
+        (self.site / "dist").mkdir()
+        (self.site / "dist/plain").write_text("x")
+        for source, command, cause in [
+                (archive, "./bin/serve", ""), (archive, "current/serve", ""), (archive, "/bin/sh", ""),
+                (archive, "./serve", "is not in"), (archive, "./bin", "is a directory in"),
+                (archive, "./plain", "is not executable in"),
+                (self.site / "dist", "./serve", "is not in"), (self.site / "dist", "./plain", "is not executable in"),
+                (self.site / "dist/plain", "./plain", ""), (self.site / "dist/plain", "./serve", "is not in")]:
+            with self.subTest(command):
+                site = self.service({"path": str(source)}, command)
+                self.assertIn(cause, self.apply(site, "--check", code=2 if cause else 0).err)
+
     def test_a_url_is_stored_and_dumped(self):
         program = {"url": "https://example.invalid/app.tar.gz", "sha256": self.SUM}
         site = self.service(program, check={"command": ["bin/check"]})
@@ -303,12 +327,12 @@ class Programs(Applying):
         self.assertEqual(self.json("svc", "show", "app")["program"], {"sha256": "cd" * 32})
 
     def test_a_path_becomes_a_checksum_and_is_sent_before_any_write(self):
-        (self.site / "app.tar").write_bytes(bytes(1024))
+        package = self.archive("app.tar", serve=0o755).read_bytes()
         (self.site / "site.yaml").write_text("services: {app: {program: app.tar, command: [./serve]}}")
         plan = self.json("apply", self.site / "site.yaml", "--dry-run")
         RESULT.validate(plan)
         self.assertEqual([(one["sha256"], one["bytes"], one["sent"]) for one in plan["programs"]],
-                         [(hashlib.sha256(bytes(1024)).hexdigest(), 1024, True)])
+                         [(hashlib.sha256(package).hexdigest(), len(package), True)])
         # This member runs no services, so it takes no program.
         self.assertIn("the program of app", self.blixard("apply", self.site / "site.yaml", code=1).err)
         self.assertEqual(self.json("svc", "ls"), {})

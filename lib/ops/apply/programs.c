@@ -2,6 +2,7 @@
 #include "ops/apply/programs.h"
 
 #include "core/base/error.h"
+#include "ops/apply/program_files.h"
 #include "ops/base/json.h"
 
 #include <blixard/blixard.h>
@@ -65,7 +66,7 @@ static const char *path_fault(const char *base, const struct node *program)
 
 /* Returns the package's entry in desired->packages. Several definitions may name one large file,
  * which is read once. NULL: see error. */
-static const json_t *package_of(struct desired *desired, const char *source, blx_error *error)
+static json_t *package_of(struct desired *desired, const char *source, blx_error *error)
 {
 	json_t *package = json_object_get(desired->packages, source);
 	char *sha256 = NULL;
@@ -75,13 +76,41 @@ static const json_t *package_of(struct desired *desired, const char *source, blx
 		return package;
 	}
 	desired->packages = desired->packages != NULL ? desired->packages : json_object();
-	package = json_pack("{s:s, s:I}", "sha256", sha256, "bytes", (json_int_t)size);
+	package = json_pack(
+		"{s:s, s:I, s:{}}", "sha256", sha256, "bytes", (json_int_t)size, "commands");
 	blx_free(sha256);
 	if (json_object_set_new_nocheck(desired->packages, source, package) != 0) {
 		(void)blx__error_set(error, BLX_ENOMEM, "out of memory");
 		return NULL;
 	}
 	return package;
+}
+
+/* A command with a relative path is a file of the program. The package remembers each answer. */
+static void command_check(
+	json_t *package, const char *source, const struct node *command, blx_error *error)
+{
+	static const char *const faults[] = {[PROGRAM_FILE_ABSENT] = "is not in",
+		[PROGRAM_FILE_DIRECTORY] = "is a directory in",
+		[PROGRAM_FILE_PLAIN] = "is not executable in"};
+	const struct node *first =
+		command != NULL && command->count > 0 ? command->items[0] : command;
+	json_t *known = json_object_get(package, "commands");
+	json_int_t found;
+
+	if (first == NULL || first->text[0] == '/' || strchr(first->text, '/') == NULL ||
+		strchr(first->text, ' ') != NULL || error->code != 0) {
+		return;
+	}
+	if (json_object_get(known, first->text) == NULL) {
+		(void)json_object_set_new(known, first->text,
+			json_integer(blx__program_file_find(source, first->text)));
+	}
+	found = json_integer_value(json_object_get(known, first->text));
+	if (found != PROGRAM_FILE_FINE) {
+		(void)blx__error_set(error, BLX_EINVAL, "the command %.200s %s %.200s", first->text,
+			faults[found], source);
+	}
 }
 
 static int append(struct syntax *syntax, struct node *parent, struct node *item)
@@ -115,7 +144,7 @@ const struct node *blx__program_expand(struct desired *desired, struct syntax *s
 	const struct node *program = field_of(pair[1], "program");
 	const struct node *given = field_of(program, "sha256");
 	blx_error why = BLX_ERROR_INIT;
-	const json_t *package = NULL;
+	json_t *package = NULL;
 	const char *sha256;
 	char *source;
 
@@ -134,6 +163,12 @@ const struct node *blx__program_expand(struct desired *desired, struct syntax *s
 	if (package != NULL && given != NULL && strcmp(given->text, sha256) != 0) {
 		(void)blx__error_set(&why, BLX_EINVAL, "%.200s has the sha256 %s, and not %.64s",
 			source, sha256, given->text);
+	}
+	if (package != NULL) {
+		command_check(package, source, field_of(pair[1], "command"), &why);
+		command_check(
+			package, source, field_of(field_of(pair[1], "check"), "command"), &why);
+		command_check(package, source, field_of(pair[1], "reload_test"), &why);
 	}
 	free(source);
 	if (why.code != 0) {

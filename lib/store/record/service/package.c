@@ -5,22 +5,6 @@
 
 #define MODE_SET_ID 06000
 
-bool blx__package_is_archive(const char *name)
-{
-	static const char *const endings[] = {".tar", ".tar.gz", ".tgz", ".tar.xz", ".txz",
-		".tar.bz2", ".tbz2", ".tar.zst", ".zip"};
-	size_t len = strlen(name);
-
-	for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
-		size_t ending_len = strlen(endings[i]);
-
-		if (len >= ending_len && strcmp(name + len - ending_len, endings[i]) == 0) {
-			return true;
-		}
-	}
-	return false;
-}
-
 /* Of a component with this length. */
 static bool is_here(const char *name, size_t len)
 {

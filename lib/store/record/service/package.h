@@ -6,6 +6,7 @@
 #ifndef BLX_RECORD_PACKAGE_H
 #define BLX_RECORD_PACKAGE_H
 
+#include "core/base/archive_name.h"
 #include "core/base/error.h"
 
 #include <stdbool.h>
@@ -23,9 +24,6 @@ struct blx__package_totals {
 	uint64_t entries;
 	uint64_t bytes;
 };
-
-/* Returns whether a file with this name is unpacked. */
-bool blx__package_is_archive(const char *name);
 
 /* Finds the name that the download of a URL gets: the last component of its path. Empty: it has
  * none in printable ASCII, or that of an archive. */
