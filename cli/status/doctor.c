@@ -7,9 +7,9 @@
 #define SHOWN_MAX 8
 
 /* The run owns the results. ret_members may be NULL. */
-static json_t *overview_get(struct ctx *ctx, json_t **ret_members)
+static json_t *overview_get(struct ctx *ctx, uint32_t flags, json_t **ret_members)
 {
-	blx_doctor_opts opts = {.size = sizeof opts, .flags = BLX_DOCTOR_UNIT_FILES};
+	blx_doctor_opts opts = {.size = sizeof opts, .flags = BLX_DOCTOR_UNIT_FILES | flags};
 	blx_report *report = NULL;
 
 	opts.timeout_ms = ctx_left_ms(ctx);
@@ -47,7 +47,8 @@ static void print_findings(const json_t *findings, size_t max, bool with_remedie
 
 VERB(doctor, VERB_CONNECTED)
 {
-	json_t *findings = json_object_get(overview_get(ctx, NULL), "findings");
+	json_t *findings =
+		json_object_get(overview_get(ctx, BLX_DOCTOR_OBSTACLES, NULL), "findings");
 	bool is_well = json_array_size(findings) == 0;
 	int rv = EXIT_OK;
 
@@ -86,7 +87,7 @@ VERB(status, VERB_MEMBER)
 	}
 	REFUSE_IF(ctx, opt_flag(&ctx->args, OPT_CONSISTENT), "--consistent needs NAME");
 	ctx_connect(ctx);
-	overview = overview_get(ctx, ctx->json ? NULL : &members);
+	overview = overview_get(ctx, 0, ctx->json ? NULL : &members);
 	if (ctx->json) {
 		return out_json(ctx, json_incref(overview));
 	}

@@ -28,7 +28,7 @@ ops_sources += files('discovery/dns_opts.c', 'discovery/endpoint_list.c', 'disco
   'discovery/follow.c',
   'discovery/render.c', 'discovery/targets.c')
 ops_sources += files('discovery/dns_names.c', 'discovery/draft.c')
-ops_sources += files('doctor/findings_fitness.c')
+ops_sources += files('doctor/findings_fitness.c', 'doctor/findings_obstacles.c')
 ops_sources += files('apply/program_files.c', 'apply/programs.c', 'apply/run_programs.c', 'doctor/findings_programs.c')
 ops_sources += files('doctor/findings_dns.c', 'doctor/findings_job.c')
 if dep_dns.found()

@@ -14,6 +14,7 @@
 #include "ops/doctor/findings_list.h"
 #include "ops/doctor/findings_locked.h"
 #include "ops/doctor/findings_modules.h"
+#include "ops/doctor/findings_obstacles.h"
 #include "ops/doctor/findings_pending.h"
 #include "ops/doctor/findings_programs.h"
 #include "ops/doctor/findings_rights.h"
@@ -703,6 +704,7 @@ json_t *blx__findings_of(const json_t *survey)
 		blx__findings_check_rights(&exam);
 		check_each(&exam, "nodes", check_node);
 		check_services(&exam);
+		blx__findings_check_obstacles(&exam);
 	}
 	if (exam.failed) {
 		json_decref(exam.list);

@@ -4,6 +4,7 @@
 #include "ops/base/json.h"
 #include "ops/dashboard/panels.h"
 #include "ops/doctor/findings_rights.h"
+#include "ops/doctor/findings_obstacles.h"
 #include "ops/doctor/overview.h"
 #include "ops/doctor/survey.h"
 
@@ -65,8 +66,8 @@ int blx_doctor_run(
 		return blx__error_set(error, BLX_EINVAL, "doctor: client or ret_report is NULL");
 	}
 	if (BLX__OPTS(&how, opts, BLX_DOCTOR_OPTS_INIT, error) != 0 ||
-		blx__flags_check(how.flags, BLX_DOCTOR_UNIT_FILES, "blx_doctor_opts",
-			BLX_OUTCOME_NONE, error) != 0) {
+		blx__flags_check(how.flags, BLX_DOCTOR_UNIT_FILES | BLX_DOCTOR_OBSTACLES,
+			"blx_doctor_opts", BLX_OUTCOME_NONE, error) != 0) {
 		return BLX_EINVAL;
 	}
 	rv = blx__survey_take(client, how.timeout_ms, &survey, error);
@@ -77,6 +78,9 @@ int blx_doctor_run(
 		blx__survey_add_units(client, survey);
 	}
 	blx__survey_add_rights(client, survey);
+	if ((how.flags & BLX_DOCTOR_OBSTACLES) != 0) {
+		blx__survey_add_obstacles(client, survey);
+	}
 	*ret_report = create_report(survey);
 	json_decref(survey);
 	return *ret_report != NULL ? 0 : blx__error_set(error, BLX_ENOMEM, "examine the cluster");
