@@ -46,7 +46,7 @@ static bool print_change(const json_t *change)
 	colour_set(stdout, COLOUR_NONE);
 	if (status_is(change, "kind", "setting")) {
 		printf(": ");
-		diff_print_field(stdout, json_object_get(fields, "value"));
+		diff_print_field(stdout, json_object_get(fields, "value"), !adds && !removes);
 		return false;
 	}
 	printf("\n");
@@ -54,7 +54,7 @@ static bool print_change(const json_t *change)
 		content_print(fields);
 		return false;
 	}
-	diff_print_fields(stdout, fields);
+	diff_print_fields(stdout, fields, !adds && !removes);
 	return removes && !status_is(change, "kind", "deployment");
 }
 
@@ -204,6 +204,9 @@ static void print_notes(const struct ctx *ctx, const json_t *plan)
 	if (!opt_flag(&ctx->args, OPT_WAIT) || opt_flag(&ctx->args, OPT_DRY_RUN)) {
 		print_note(ctx, json_object_get(plan, "restart_pending"), "restart pending",
 			"the change applies from the next start, or with --restart");
+	}
+	FOREACH_ITEM (note, json_object_get(plan, "notes")) {
+		hint(ctx, "note: %s", json_string_value(note));
 	}
 	print_unlisted(ctx, plan);
 }

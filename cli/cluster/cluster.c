@@ -2,6 +2,7 @@
 /* cluster status, members, transfer, promote, demote, remove, leave; node set-address,
  * rotate-key. */
 #include "cli.h"
+#include "svc/obstacles.h"
 
 static void print_shards(const json_t *shards)
 {
@@ -132,6 +133,7 @@ VERB(cluster_remove, VERB_MEMBER)
 
 VERB(node_set_address, VERB_CONNECTED)
 {
+	obstacles_warn_of_node(ctx, "address", ctx->args.words[1]); /* while it can be asked */
 	CALL(ctx, blx_member_set_address, ctx->args.words[0], ctx->args.words[1], ctx_left_ms(ctx));
 	return print_changed(ctx);
 }

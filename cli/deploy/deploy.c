@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verbs that change a deployment, and wait for it. */
 #include "cli.h"
+#include "svc/obstacles.h"
 #include "definition.h"
 
 #include <poll.h>
@@ -99,8 +100,8 @@ static int write_fields(
 	if (heading != NULL && !ctx->json) {
 		(void)diff_done(ctx, heading, json_incref(diff));
 	}
-	if (call == blx_deployment_set && json_is_object(json_object_get(fields, "ports"))) {
-		ports_warn_of_deployment(ctx);
+	if (!status_is(fields, "wanted", "Stopped")) {
+		obstacles_warn(ctx);
 	}
 	if (opt_flag(&ctx->args, OPT_WAIT)) {
 		wait_for(ctx, version);
@@ -117,8 +118,6 @@ VERB(deploy_define, VERB_MEMBER | VERB_LONG)
 	(void)arg_needed(ctx, OPT_COPIES, " N or --copies each-node");
 	service = definition_of_service(ctx);
 	ctx_connect(ctx);
-	unknown_warn(ctx, service);
-	ports_warn(ctx, service, opt_text(&ctx->args, OPT_COPIES));
 	fields =
 		definition_add_own(ctx, BLX_DEFINITION_DEPLOYMENT, definition_fields(ctx, service));
 	return write_fields(ctx, blx_deployment_define, fields,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verbs that define, run and show jobs. */
 #include "cli.h"
+#include "svc/obstacles.h"
 #include "definition.h"
 
 /* ---- runs ----------------------------------------------------------------------- */
@@ -94,12 +95,14 @@ VERB(job_define, VERB_MEMBER)
 	const blx_record *service = definition_of_service(ctx);
 	json_t *fields =
 		definition_add_own(ctx, BLX_DEFINITION_JOB, definition_fields(ctx, service));
+	int rv;
 
 	ctx_connect(ctx);
-	unknown_warn(ctx, service);
-	return diff_done(ctx, "replaced the whole definition",
+	rv = diff_done(ctx, "replaced the whole definition",
 		CALL_JSON(ctx, blx_job_define, ctx->args.words[0], ctx_dump(ctx, fields),
 			ctx_left_ms(ctx)));
+	obstacles_warn(ctx);
+	return rv;
 }
 
 VERB_CALLS(job_rm, blx_job_remove);

@@ -2,6 +2,7 @@
 /* svc migrate and reassign, migrate abort and history, failover, node drain and undrain. */
 #include "cli.h"
 #include "migrate/drain_data.h"
+#include "svc/obstacles.h"
 #include "migrate/drain_v5.h"
 
 struct move {
@@ -44,6 +45,7 @@ int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how)
 VERB(svc_migrate, VERB_MEMBER)
 {
 	blx_vm_migrate_opts how = BLX_VM_MIGRATE_OPTS_INIT;
+	const char *node;
 
 	how.copy_disks = opt_flag(&ctx->args, OPT_COPY_DATA);
 	how.replace_disks = opt_flag(&ctx->args, OPT_REPLACE);
@@ -53,6 +55,9 @@ VERB(svc_migrate, VERB_MEMBER)
 		!how.copy_disks &&
 			(how.replace_disks || how.bandwidth != 0 || how.copy_timeout_ms != 0),
 		"--replace, --bandwidth and --copy-timeout require --copy-data");
+	node = arg_needed(ctx, OPT_TO, " NODE");
+	ctx_connect(ctx);
+	obstacles_warn_of_move(ctx, node, how.replace_disks);
 	return migrate_by(ctx, &how);
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* node label, set, rebuild; health. */
 #include "cli.h"
+#include "svc/obstacles.h"
 #include "former.h"
 
 /* ---- label, set ----------------------------------------------------------------- */
@@ -16,6 +17,11 @@ static int change_node(struct ctx *ctx, json_t *changes, take_word take)
 		take(ctx, changes, ctx->args.words[i]);
 	}
 	CALL(ctx, blx_host_set, ctx->args.words[0], ctx_dump(ctx, changes), ctx_left_ms(ctx));
+	obstacles_warn_of_node(
+		ctx, "fence_secret", json_string_value(json_object_get(changes, "fence_secret")));
+	obstacles_warn_of_node(ctx, "service-address",
+		json_string_value(
+			json_object_get(json_object_get(changes, "labels"), "service-address")));
 	return out_done(ctx);
 }
 

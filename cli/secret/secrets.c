@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* secret put, ls, rm, keygen and use-key. */
 #include "cli.h"
+#include "svc/obstacles.h"
 
 VERB(secret_put, VERB_MEMBER)
 {
@@ -28,7 +29,12 @@ VERB(secret_ls, VERB_CONNECTED)
 	return status_show_rows(ctx, json_pack("{s:o}", "secrets", all), "secrets", columns);
 }
 
-VERB_CALLS(secret_rm, blx_secret_remove);
+VERB(secret_rm, VERB_MEMBER)
+{
+	ctx_call(ctx, blx_secret_remove);
+	obstacles_warn_of_secret(ctx, ctx->args.words[0]);
+	return out_done(ctx);
+}
 
 VERB(secret_keygen, 0)
 {
@@ -52,6 +58,7 @@ VERB(secret_use_key, VERB_CONNECTED)
 	size_t count = 0;
 
 	CALL(ctx, blx_secret_key_use, file, ctx_left_ms(ctx), &count);
+	obstacles_warn_of_keys(ctx);
 	return out_result(ctx, json_pack("{s:I}", "encrypted", (json_int_t)count),
 		"the cluster uses the key; secrets encrypted again: %zu\n", count);
 }

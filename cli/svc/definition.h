@@ -52,31 +52,15 @@ const char *constraints_opposite(const char *kind);
 
 /* Prints what has changed in a definition: an object of {"from", "to"} by field. */
 
-/* Prints "FROM -> TO" and a newline. A side that is null is left out. */
-void diff_print_field(FILE *to, const json_t *field);
+/* Prints "FROM -> TO" and a newline. A side that is null is left out, unless is_change says that
+ * the whole is neither added nor removed. */
+void diff_print_field(FILE *to, const json_t *field, bool is_change);
 /* Prints an indented line for each field. */
-void diff_print_fields(FILE *to, json_t *fields);
+void diff_print_fields(FILE *to, json_t *fields, bool is_change);
 
 /* Ends a verb that has changed the definition of its first argument: as out_done(), with the answer
  * of blx_service_replace() as "changes". Without JSON, prints the heading and the changes, if there
  * are any, on standard error. Takes ownership of fields. */
 int diff_done(const struct ctx *ctx, const char *heading, json_t *fields);
-
-/* ---- ports.c ---- */
-
-/* Warns if the ports of a service or VM are not free on enough nodes. copies is the value of
- * --copies, or NULL. Needs a connection. */
-void ports_warn(const struct ctx *ctx, const blx_record *record, const char *copies);
-/* The same for the stored definition of the first argument. */
-void ports_warn_of_service(const struct ctx *ctx);
-void ports_warn_of_deployment(const struct ctx *ctx);
-
-/* ---- unknown.c ---- */
-
-/* Finds names in constraints that no node, service or VM has. A name counts as unknown only if the
- * member says that its record does not exist. */
-
-/* Warns of each unknown name in the constraints of a service or VM. Needs a connection. */
-void unknown_warn(const struct ctx *ctx, const blx_record *record);
 
 #endif

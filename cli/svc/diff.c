@@ -30,31 +30,32 @@ static void print_value(FILE *to, const json_t *value, enum colour colour)
 	text = json_dumps(shown, JSON_COMPACT | JSON_ENCODE_ANY);
 	json_decref(shown);
 	colour_set(to, colour);
-	out_text(to, text != NULL ? text : "?");
+	out_text(to, json_is_null(value) ? "(none)" : text != NULL ? text : "?");
 	colour_set(to, COLOUR_NONE);
 	free(text);
 }
 
-void diff_print_field(FILE *to, const json_t *field)
+void diff_print_field(FILE *to, const json_t *field, bool is_change)
 {
 	const json_t *before = json_object_get(field, "from");
 	const json_t *after = json_object_get(field, "to");
+	bool has_arrow = is_change || (!json_is_null(before) && !json_is_null(after));
 
-	if (!json_is_null(before)) {
+	if (has_arrow || !json_is_null(before)) {
 		print_value(to, before, COLOUR_BAD);
 	}
-	fprintf(to, "%s", !json_is_null(before) && !json_is_null(after) ? " -> " : "");
-	if (!json_is_null(after)) {
+	fprintf(to, "%s", has_arrow ? " -> " : "");
+	if (has_arrow || !json_is_null(after)) {
 		print_value(to, after, COLOUR_GOOD);
 	}
 	fprintf(to, "\n");
 }
 
-void diff_print_fields(FILE *to, json_t *fields)
+void diff_print_fields(FILE *to, json_t *fields, bool is_change)
 {
 	FOREACH_FIELD (name, field, fields) {
 		fprintf(to, "    %s: ", name);
-		diff_print_field(to, field);
+		diff_print_field(to, field, is_change);
 	}
 }
 
@@ -66,7 +67,7 @@ int diff_done(const struct ctx *ctx, const char *heading, json_t *fields)
 	}
 	if (json_object_size(fields) > 0) {
 		hint(ctx, "%s: %s", ctx->args.words[0], heading);
-		diff_print_fields(stderr, fields);
+		diff_print_fields(stderr, fields, true);
 	}
 	json_decref(fields);
 	return EXIT_OK;

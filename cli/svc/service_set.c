@@ -2,6 +2,7 @@
 /* svc set: turns its options into the changes of blx_service_set(). */
 #include "definition.h"
 #include "cli.h"
+#include "svc/obstacles.h"
 #include "svc/data.h"
 
 /* given has the options, as "svc define" reads them. */
@@ -207,12 +208,7 @@ VERB(svc_set, VERB_MEMBER)
 	int rv = diff_done(ctx, "changed",
 		CALL_JSON(ctx, blx_service_set, ctx->args.words[0], changes, ctx_left_ms(ctx)));
 
-	if (!opt_flag(&ctx->args, OPT_REMOVE)) {
-		unknown_warn(ctx, service);
-	}
-	if (opt_flag(&ctx->args, OPT_PORTS)) {
-		ports_warn_of_service(ctx);
-	}
+	obstacles_warn(ctx);
 	data_warn(ctx);
 	return rv;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* svc define, adopt, start, stop, restart, status, owner, can-run. */
 #include "cli.h"
+#include "svc/obstacles.h"
 #include "svc/data.h"
 #include "svc/unfenceable.h"
 #include "definition.h"
@@ -21,8 +22,7 @@ static void warn_of_slips(const struct ctx *ctx, const blx_record *service)
 			"remove the service and use \"blixard svc %s %.*s\"",
 			name, name, ctx->verb->name, (int)(suffix - name), name);
 	}
-	unknown_warn(ctx, service);
-	ports_warn(ctx, service, NULL);
+	obstacles_warn(ctx);
 	data_warn(ctx);
 }
 
@@ -383,65 +383,20 @@ VERB(svc_owner, VERB_MEMBER)
 	return out_say(ctx, stale_add(ctx, &stale, root), "{node}\n");
 }
 
-/* Returns the record of the service or the definition of the deployment; NULL: neither is read. */
-static json_t *definition_of(const struct ctx *ctx, const char *name)
-{
-	blx_record *service = ctx_record(ctx, BLX_RECORD_SERVICE, name, READ_LATEST(ctx));
-	char *text = NULL;
-	json_t *definition;
-
-	if (service != NULL) {
-		(void)blx_record_json(service, NULL, &text, NULL);
-		return KEEP(ctx, status_take(text));
-	}
-	(void)blx_deployment_status(ctx->client, name, READ_LATEST(ctx), &text, NULL);
-	definition = json_object_get(KEEP(ctx, status_take(text)), "definition");
-	if (definition != NULL && json_object_get(definition, "copies") == NULL) {
-		ctx_set(ctx, definition, "copies", KEEP(ctx, json_integer(1)));
-	}
-	return definition;
-}
-
-/* The member names only the first thing that its list forbids, and no variable or credential.
- * Returns a line for each; empty: there is none, or the node does not tell. */
-static const char *list_reasons(const struct ctx *ctx, const char *name, const char *node)
-{
-	json_t *services = KEEP(ctx, json_pack("{s:O*}", name, definition_of(ctx, name)));
-	const char *reasons = "";
-	char *text = NULL;
-	json_t *answer;
-
-	if (services != NULL) {
-		(void)blx_allow_list_ask(
-			ctx->client, node, ctx_dump(ctx, services), ctx_left_ms(ctx), &text, NULL);
-	}
-	answer = KEEP(ctx, status_take(text));
-	FOREACH_ITEM (item, json_object_get(answer, "forbidden")) {
-		reasons = ctx_format(ctx, "%sits list of allowed units lacks the line: %s\n",
-			reasons, status_text(item, "line"));
-	}
-	return reasons[0] != '\0' && status_has(answer, "fault")
-		       ? ctx_format(ctx, "%s\n%s", status_text(answer, "fault"), reasons)
-		       : reasons;
-}
-
 VERB(svc_can_run, VERB_MEMBER)
 {
 	const char *node = arg_needed(ctx, OPT_NODE, " NODE");
 	char *text = NULL;
 	int code = TRY(ctx, blx_service_can_run, ctx->args.words[0], node, ctx_left_ms(ctx), &text);
+	const char *others;
 	const char *lacks;
 	int rv = EXIT_OK;
 
 	KEEP(ctx, text);
 	must(ctx, code == BLX_ENOPLACE ? 0 : code);
-	lacks = list_reasons(ctx, ctx->args.words[0], node);
+	others = code != 0 && text != NULL ? text : "";
+	lacks = obstacles_on_node(ctx, node, others);
 	if (lacks[0] != '\0') {
-		const char *others = code != 0 && text != NULL ? text : "";
-		size_t first = strcspn(lacks, "\n") + 1;
-
-		/* The member may have named the fault of the file already. */
-		lacks += out_says(others, ctx_format(ctx, "%.*s", (int)first, lacks)) ? first : 0;
 		text = ctx_format(ctx, "%s%s", others, lacks);
 		code = BLX_ENOPLACE;
 	}

@@ -2,6 +2,7 @@
 /* vm define and import. */
 #include "definition.h"
 #include "cli.h"
+#include "svc/obstacles.h"
 
 /* ---- lists ---------------------------------------------------------------------- */
 
@@ -105,10 +106,11 @@ static int define(struct ctx *ctx)
 	ctx_connect(ctx);
 	definition_options(ctx, vm);
 	rv = send_fields(ctx, given_fields(ctx, vm));
-	if (rv == EXIT_OK && !opt_flag(&ctx->args, OPT_COPIES)) {
+	if (rv == EXIT_OK) {
 		ctx_restart(ctx);
-		unknown_warn(ctx, vm);
-		ports_warn(ctx, vm, opt_text(&ctx->args, OPT_COPIES));
+		obstacles_warn(ctx);
+	}
+	if (rv == EXIT_OK && !opt_flag(&ctx->args, OPT_COPIES)) {
 		vm_hint_tie(ctx, "");
 	}
 	return rv;

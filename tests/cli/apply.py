@@ -334,7 +334,36 @@ class Files(Applying):
         self.assertCountEqual([problem["message"].split(";")[0] for problem in problems],
                               ["deployment app: it cannot start until there is the secret app/db",
                                "service db: it cannot start until there is the file /:files/typo",
+                               "job sum: it cannot start until there is the secret app/db",
                                "job sum: it cannot start until there is the secret other"])
+
+    def test_an_obstacle_is_a_warning_only_for_the_change_that_brings_it(self):
+        text = "services: {db: {data: none, files: {c: /:files/typo}, on: [n9], after: [gone], cpu: %d}}"
+        self.assertEqual(len(self.result(text % 100)["problems"]), 3)
+        later = self.result(text % 200, "--dry-run", "--strict")
+        self.assertEqual([note.split(";")[0] for note in later["notes"]],
+                         ["service db: node: there is no node n9",
+                          "service db: after: its start waits for gone, which does not exist",
+                          "service db: it cannot start until there is the file /:files/typo"])
+        self.assertIn("warning: it cannot start until", self.blixard("svc", "set", "db", "cpu=200").err)
+
+    def test_a_removed_field_looks_unlike_an_added_one(self):
+        text = "services: {app: {command: [/opt/a], copies: 0%s}}"
+        self.apply(text % "")
+        self.assertIn("memory: (none) -> 512\n", self.apply(text % ", memory: 512M").out)
+        self.assertIn("memory: 512 -> (none)\n", self.apply(text % "").out)
+
+    def test_any_field_can_have_a_slip(self):
+        for text, cause in [
+                ("services: {db: {data: {path: /srv/db,shared}}}", "data: shared: the value is empty"),
+                ("services:\n db:\n  data: /srv/${NAME}", "data: nothing replaces ${NAME}"),
+                ("vms: {db: {home: n1, disks: [{path: \"/srv/{{ name }}\"}]}}", "disks: path: \"/srv/{{ name }}\" looks"),
+                ("services:\n db:\n  ports: {a: 80}\n  check:\n   http: /\n   headers:\n    A: b #c", "headers: \"b\" ends"),
+                ("files:\n a:\n  content: color #fff", 'content: "color" ends'),
+                ("nodes:\n n1:\n  fence_agent:\n", "fence_agent: the value is empty")]:
+            with self.subTest(text):
+                self.assertIn(cause, " ".join(problem["message"] for problem in self.check(text)["problems"]))
+        self.assertEqual(self.check("services:\n db:\n  group: app #a comment\n")["problems"], [])
 
 
 class LongCommands(Applying):

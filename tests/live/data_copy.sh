@@ -40,6 +40,7 @@ pid=$(main_pid 1)
 
 echo "-- refusals leave the service running"
 expect 5 "blixard svc migrate db --to n2 --copy-data" b svc migrate db --to n2
+expect 5 "n1, n2: lacks a line in its list of allowed units: data $db copy=yes" b svc migrate db --to n2
 expect 2 "require --copy-data" b svc migrate db --to n2 --replace
 allow_copy() { host_in "$1" sh -c "echo 'data $db copy=yes' >>/etc/blixard.units"; }
 line="add the line \"data $db copy=yes\""
@@ -53,6 +54,7 @@ b node undrain n2
 host_in 3 test ! -e $db
 allow_copy 3
 host_in 3 sh -ec "mkdir $db; echo precious >$db/other"
+expect 5 "n3: has other files in $db" b svc migrate db --to n3
 expect 1 "blixard svc migrate db --to n3 --copy-data --replace" b svc migrate db --to n3 --copy-data --wait
 [ "$(b svc can-run db --node n2)" = "does not have the data, which is on n1" ] || fail "$(b svc can-run db --node n2)"
 

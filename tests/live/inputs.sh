@@ -104,8 +104,10 @@ expect 1 "Permission denied" host_in 2 runuser -u blixard -- cat $run/web.servic
 
 echo "-- a new key restarts nothing, and a new value waits for a restart"
 "$BLIXARD" secret keygen "$dir/key"
+said=$(blx secret use-key "$dir/key" 2>&1) || fail "$said"
+[[ $said == *"n2 does not have this key"* && $said == *"encrypted again: 1"* ]] || fail "$said"
+diagnosed "n2 does not have the key of the secrets" blx
 copy_key
-expect 0 "encrypted again: 1" blx secret use-key "$dir/key"
 expect 0 "Running" blx svc restart cmd --wait
 is web restart_pending false || fail "a new key has changed the secret"
 blx dump >"$dir/site"

@@ -53,11 +53,11 @@ for name in shop old plain checked front lazy udp; do b svc start "$name" >/dev/
 echo "-- a declared port is a resource of the node"
 expect 0 "" b svc start shop --wait
 has_endpoints shop 10.79.0.1:8080 || fail "$(b svc endpoints shop)"
-expect 0 "n1 has port 8080 in use by shop, so no node fits" b svc define blog --on n1 --ports http=8080 -- /bin/sleep infinity
-expect 0 "not all copies get a node" b deploy define wide --copies 3 --manager driver:none --ports http=8080 -- v1
+expect 0 "warning: n1: has port 8080 in use by shop" b svc define blog --on n1 --ports http=8080 -- /bin/sleep infinity
+expect 0 "warning: ports: shop declares port 8080 too" b deploy define wide --copies 3 --manager driver:none --ports http=8080 -- v1
 b deploy stop wide >/dev/null
-expect 0 "n1 has port 8080 in use by shop, so no node fits" b svc set blog --ports web=8080
-expect 0 "not all copies get a node" b deploy set wide --ports web=8080
+expect 0 "warning: n1: has port 8080 in use by shop" b svc set blog --ports web=8080
+expect 0 "warning: ports: shop declares port 8080 too" b deploy set wide --ports web=8080
 expect 5 "has port 8080 in use by shop" b place why-not n1 --ports http=8080
 expect 1 "has port 8080 in use by shop" b svc can-run blog --node n1
 echo '{"services": {"wiki": {"copies": 3, "ports": {"http": 8080}}}}' >"$dir/wiki.json"

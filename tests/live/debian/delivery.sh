@@ -57,6 +57,12 @@ release 3 'exit 1'
 expect 1 "revert" apply --wait
 for i in 1 2; do until_true 60 runs "$i" 2; done
 
+# The hosts find a command that its program lacks before any copy stops.
+pids() { for i in 1 2; do host_in "$i" systemctl show -P MainPID 'app.*.service' | grep -vx 0; done; }
+before=$(pids)
+expect 1 "typo" host_on 1 --timeout 120s deploy set app --wait -- ./bin/typo
+[ "$(pids)" = "$before" ] || fail "a copy has stopped for a command that does not exist"
+
 # A single service, by the verbs. Its check finds the files too. Nothing listens at the URL.
 one() { host_on 2 --timeout 120s svc "$1" one "${@:2}"; }
 one_pid() { host_in 2 systemctl show -P MainPID one.service; }
