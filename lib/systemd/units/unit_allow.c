@@ -11,6 +11,7 @@
  */
 #include "systemd/units/unit_allow.h"
 
+#include "core/os/text_file.h"
 #include "store/record/cluster/fence_agent.h"
 #include "store/record/deployment/vip.h"
 #include "store/record/service/port_variables.h"
@@ -81,6 +82,16 @@ bool blx__unit_is_above(const char *unit, const char *slice)
 	return strncmp(unit, slice, len) == 0 && (slice[len] == '-' || slice[len] == '.');
 }
 
+/* A cheap test for most units: libsystemd reads and parses two files for each of its answers. */
+static bool may_be_own(const char *unit)
+{
+	char cgroups[8192];
+
+	blx__kernel_file_read("/proc/self/cgroup", cgroups, sizeof cgroups);
+	return cgroups[0] == '\0' || strlen(cgroups) == sizeof cgroups - 1 ||
+	       strstr(cgroups, unit) != NULL || strstr(unit, ".slice") != NULL;
+}
+
 /* Returns whether unit is the unit of this process or a slice that contains it. Stopping
  * that would stop the member. */
 static bool is_own(const char *unit)
@@ -90,6 +101,9 @@ static bool is_own(const char *unit)
 	bool is = false;
 	size_t i;
 
+	if (!may_be_own(unit)) {
+		return false;
+	}
 	for (i = 0; !is && i < sizeof gets / sizeof gets[0]; i++) {
 		char *own = NULL;
 

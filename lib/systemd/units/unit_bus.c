@@ -49,7 +49,6 @@ static int on_properties(sd_bus_message *m, void *data, sd_bus_error *error)
 
 	(void)error;
 	if (path != NULL) {
-		blx__unit_watches_read(manager, path);
 		blx__unit_watches_take_signal(manager, m);
 		blx__unit_ends_take(manager->ends, m);
 	}

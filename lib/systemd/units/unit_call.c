@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_account.h"
+#include "systemd/units/unit_deferral.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_note.h"
 #include "systemd/units/unit_update.h"
@@ -109,6 +110,9 @@ void blx__doing_finish(struct blx__doing *doing)
 
 	if (has_guard_failed(doing)) {
 		blx__unit_guard_note_failure(doing->manager);
+	}
+	if (doing->step == STEP_ASK) {
+		blx__unit_watches_resume(doing->manager, doing->call->unit, 0);
 	}
 	doing->slot = sd_bus_slot_unref(doing->slot);
 	if (doing->reading) {

@@ -67,7 +67,8 @@ struct blx__doing {
 	bool reading;
 	struct blx__unit_clear clear;
 	bool clearing;
-	bool is_parked; /* waits for its turn, or for the connection */
+	bool is_just_cleared; /* in this turn of the loop, so clear.read is current */
+	bool is_parked;       /* waits for its turn, or for the connection */
 	struct blx__unit_gater gater;
 	struct blx__unit_gating *gating; /* set while files are being removed */
 	struct blx__unit_reload reload;  /* follows a removal */
@@ -214,6 +215,10 @@ void blx__doing_unbind(struct blx__doing *doing, const struct blx__unit_loaded *
 
 /* Sends a query, and takes m. NULL: out of memory. */
 void blx__doing_send(struct blx__doing *doing, sd_bus_message *m, sd_bus_message_handler_t cb);
+/* Asks only for the ActiveState of a unit, which costs far less than a read. The second function
+ * takes the answer. */
+void blx__doing_ask_state(struct blx__doing *doing, const char *unit, sd_bus_message_handler_t cb);
+bool blx__answer_is_active(sd_bus_message *m);
 /* Takes an answer that names a job to wait for. data is the operation. */
 int blx__doing_on_job(sd_bus_message *m, void *data, sd_bus_error *error);
 /* Asks for a job on the unit. The next step follows when it is done. */

@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_account.h"
+#include "systemd/units/unit_deferral.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_inputs.h"
 #include "systemd/units/unit_update.h"
@@ -109,6 +110,9 @@ void blx__doing_job_ended(struct blx__doing *doing, const char *result)
 
 	blx__free(doing->job);
 	doing->job = NULL;
+	if (doing->step == STEP_ASK) {
+		blx__unit_watches_resume(doing->manager, doing->call->unit, BLX__DEFER_DONE_MS);
+	}
 	if (doing->awaits_user) {
 		blx__doing_user_made(doing);
 		return;
@@ -183,6 +187,22 @@ static void on_looked(struct blx__unit_read *read, const blx_unit_status *status
 	}
 }
 
+/* Only a unit that does not run needs an explanation. */
+static int on_state(sd_bus_message *m, void *data, sd_bus_error *error)
+{
+	struct blx__doing *doing = data;
+
+	(void)error;
+	if (blx__answer_is_active(m)) {
+		blx__doing_finish(doing);
+	} else if (blx__bus_get(doing->manager->bus) == NULL) {
+		blx__doing_fail(doing, BLX_ECONNECT, "the state of the unit cannot be read");
+	} else {
+		blx__doing_read(doing, on_looked);
+	}
+	return 0;
+}
+
 void blx__doing_look(struct blx__doing *doing)
 {
 	int verb = doing->call->verb;
@@ -195,5 +215,5 @@ void blx__doing_look(struct blx__doing *doing)
 		blx__doing_finish(doing);
 		return;
 	}
-	blx__doing_read(doing, on_looked);
+	blx__doing_ask_state(doing, doing->call->unit, on_state);
 }

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "systemd/units/unit_account.h"
+#include "systemd/units/unit_deferral.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_inputs.h"
 #include "systemd/units/unit_note.h"
@@ -10,6 +11,7 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -88,6 +90,28 @@ void blx__doing_job(struct blx__doing *doing, const char *method)
 			    doing, "ss", doing->call->unit, "replace"));
 }
 
+void blx__doing_ask_state(struct blx__doing *doing, const char *unit, sd_bus_message_handler_t cb)
+{
+	sd_bus *bus = blx__bus_get(doing->manager->bus);
+	char *path = NULL;
+	int rv = bus != NULL ? sd_bus_path_encode(BLX__SD_PATH "/unit", unit, &path) : -ENOTCONN;
+
+	doing->slot = sd_bus_slot_unref(doing->slot);
+	sent(doing, rv < 0 ? rv
+			   : sd_bus_call_method_async(bus, &doing->slot, BLX__SD_DEST, path,
+				     "org.freedesktop.DBus.Properties", "Get", cb, doing, "ss",
+				     BLX__SD_UNIT, "ActiveState"));
+	free(path); /* allocated by libsystemd */
+}
+
+bool blx__answer_is_active(sd_bus_message *m)
+{
+	const char *state = "";
+
+	return !sd_bus_message_is_method_error(m, NULL) &&
+	       sd_bus_message_read(m, "v", "s", &state) > 0 && strcmp(state, "active") == 0;
+}
+
 /* ---- the steps ------------------------------------------------------------------ */
 
 /* The guard that existed has ended since, so the step is repeated to make another one. */
@@ -106,11 +130,9 @@ static int on_guard_state(sd_bus_message *m, void *data, sd_bus_error *error)
 {
 	struct blx__doing *doing = data;
 	sd_bus *bus = blx__bus_get(doing->manager->bus);
-	const char *state = "";
 
 	(void)error;
-	if (!sd_bus_message_is_method_error(m, NULL) &&
-		sd_bus_message_read(m, "v", "s", &state) > 0 && strcmp(state, "active") == 0) {
+	if (blx__answer_is_active(m)) {
 		blx__doing_next(doing);
 		return 0;
 	}
@@ -125,18 +147,10 @@ static int on_guard_state(sd_bus_message *m, void *data, sd_bus_error *error)
 /* Usually the guard runs already. */
 static int on_guard(sd_bus_message *m, void *data, sd_bus_error *error)
 {
-	struct blx__doing *doing = data;
-	sd_bus *bus = blx__bus_get(doing->manager->bus);
-
 	if (!sd_bus_message_is_method_error(m, BLX__SD_DEST ".UnitExists")) {
 		return blx__doing_on_job(m, data, error);
 	}
-	doing->slot = sd_bus_slot_unref(doing->slot);
-	sent(doing, bus == NULL ? -ENOTCONN
-				: sd_bus_call_method_async(bus, &doing->slot, BLX__SD_DEST,
-					  BLX__SD_PATH "/unit/blixard_2dguard_2eservice",
-					  "org.freedesktop.DBus.Properties", "Get", on_guard_state,
-					  doing, "ss", BLX__SD_UNIT, "ActiveState"));
+	blx__doing_ask_state(data, BLX__GUARD_UNIT, on_guard_state);
 	return 0;
 }
 
@@ -152,7 +166,9 @@ static void on_cleared(struct blx__unit_clear *clear, const blx_unit_status *sta
 			status->id);
 		return;
 	}
+	doing->is_just_cleared = status != NULL;
 	blx__doing_next(doing);
+	doing->is_just_cleared = false;
 }
 
 static void step_clear(struct blx__doing *doing)
@@ -200,16 +216,10 @@ static bool note_once(struct blx__doing *doing)
 }
 
 /* A start needs the binding to the guard. No later drop-in can undo that. */
-static void on_gate_read(struct blx__unit_read *read, const blx_unit_status *status)
+static void judge_gate(struct blx__doing *doing, const blx_unit_status *status,
+	const struct blx__unit_facts *facts)
 {
-	struct blx__doing *doing = read->data;
-
-	doing->reading = false;
-	if (status == NULL) {
-		blx__doing_fail(doing, BLX_ECONNECT, "the state of the unit cannot be read");
-		return;
-	}
-	switch (blx__unit_gater_step(&doing->gater, status, &read->facts, &doing->error)) {
+	switch (blx__unit_gater_step(&doing->gater, status, facts, &doing->error)) {
 	case BLX__GATER_READ:
 		blx__doing_step(doing);
 		break;
@@ -221,14 +231,26 @@ static void on_gate_read(struct blx__unit_read *read, const blx_unit_status *sta
 		blx__doing_finish(doing);
 		break;
 	case BLX__GATER_DONE:
-		if (doing->gater.is_pending && !read->facts.loaded.is_bound) {
+		if (doing->gater.is_pending && !facts->loaded.is_bound) {
 			blx__doing_fail(doing, BLX_EINVAL, BLX__GATE_IGNORED);
-		} else if (doing->call->setup->stays && read->facts.loaded.is_bound) {
-			blx__doing_unbind(doing, &read->facts.loaded);
+		} else if (doing->call->setup->stays && facts->loaded.is_bound) {
+			blx__doing_unbind(doing, &facts->loaded);
 		} else {
 			blx__doing_next(doing);
 		}
 		break;
+	}
+}
+
+static void on_gate_read(struct blx__unit_read *read, const blx_unit_status *status)
+{
+	struct blx__doing *doing = read->data;
+
+	doing->reading = false;
+	if (status == NULL) {
+		blx__doing_fail(doing, BLX_ECONNECT, "the state of the unit cannot be read");
+	} else {
+		judge_gate(doing, status, &read->facts);
 	}
 }
 
@@ -256,7 +278,12 @@ static void step_files(struct blx__doing *doing)
 			.data = doing};
 		blx__unit_watches_retime(doing->manager, call->unit, call->setup->stop_timeout_ms);
 	}
-	blx__doing_read(doing, on_gate_read);
+	if (doing->is_just_cleared) {
+		doing->is_just_cleared = false; /* the gater may ask for another read at once */
+		judge_gate(doing, &doing->clear.status, &doing->clear.read.facts);
+	} else {
+		blx__doing_read(doing, on_gate_read);
+	}
 }
 
 static int on_transient(sd_bus_message *m, void *data, sd_bus_error *error)
@@ -287,6 +314,11 @@ static void step_ask(struct blx__doing *doing)
 	if (doing->is_running && is_transient(call)) {
 		blx__doing_next(doing); /* if it has ended since, a new unit would lack its files */
 		return;
+	}
+	if (call->verb == BLX_UNIT_START && call->setup != NULL && call->setup->node != NULL) {
+		blx__unit_watches_defer(doing->manager, call->unit,
+			is_transient(call) && call->setup->watchdog_ms == 0 ? BLX__DEFER_EXEC_MS
+									    : BLX__DEFER_OTHER_MS);
 	}
 	if ((call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART) &&
 		is_transient(call)) {

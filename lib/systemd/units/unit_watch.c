@@ -8,6 +8,7 @@
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_allow.h"
+#include "systemd/units/unit_deferral.h"
 #include "systemd/units/unit_ends.h"
 #include "systemd/units/unit_note.h"
 #include "systemd/units/unit_upgrades.h"
@@ -85,6 +86,8 @@ static void read_drop(struct blx__watched *watched)
 	blx__unit_audit_drop(&watched->audit);
 	blx__parts_watch_drop(watched->parts);
 	blx__timer_stop(watched->manager->owner->env, &watched->retry);
+	blx__timer_stop(watched->manager->owner->env, &watched->deferral);
+	watched->is_deferred = watched->has_missed = false;
 	if (watched->reading) {
 		blx__unit_read_drop(&watched->read);
 		read_end(watched);
@@ -234,13 +237,81 @@ static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 	}
 }
 
-void blx__unit_watches_take_signal(struct blx__unit_manager *manager, sd_bus_message *signal)
+/* ---- signals -------------------------------------------------------------------- */
+
+/* Messages from systemd arrive in their order. So an answer that is still to come was made after
+ * the change that the signal tells of. */
+static void note_change(struct blx__watched *watched)
+{
+	if (watched->read.slot != NULL) {
+		return;
+	}
+	if (watched->is_deferred) {
+		watched->has_missed = true;
+	} else {
+		blx__watched_read_again(watched);
+	}
+}
+
+static void deferral_end(struct blx__watched *watched)
+{
+	bool has_missed = watched->has_missed;
+
+	blx__timer_stop(watched->manager->owner->env, &watched->deferral);
+	watched->is_deferred = watched->has_missed = false;
+	if (has_missed) {
+		blx__watched_read_again(watched);
+	}
+}
+
+static void on_deferral(struct blx__timer *timer)
+{
+	deferral_end(timer->data);
+}
+
+/* The stop within a restart is followed closely, so only a unit that is down is deferred. */
+void blx__unit_watches_defer(struct blx__unit_manager *manager, const char *unit, uint32_t ms)
 {
 	struct blx__list *at;
 
 	blx__list_foreach (at, &manager->watches) {
 		struct blx__watched *watched = blx__container_of(at, struct blx__watched, link);
 
+		if (watched->told && strcmp(watched->watch->unit, unit) == 0 &&
+			(watched->status.active == BLX_UNIT_INACTIVE ||
+				watched->status.active == BLX_UNIT_HAS_FAILED)) {
+			watched->is_deferred = blx__timer_start_ms(manager->owner->env,
+						       &watched->deferral, ms) == 0;
+		}
+	}
+}
+
+void blx__unit_watches_resume(struct blx__unit_manager *manager, const char *unit, uint32_t ms)
+{
+	struct blx__list *at;
+
+	blx__list_foreach (at, &manager->watches) {
+		struct blx__watched *watched = blx__container_of(at, struct blx__watched, link);
+
+		if (watched->is_deferred && strcmp(watched->watch->unit, unit) == 0 &&
+			(ms == 0 || blx__timer_start_ms(
+					    manager->owner->env, &watched->deferral, ms) != 0)) {
+			deferral_end(watched);
+		}
+	}
+}
+
+void blx__unit_watches_take_signal(struct blx__unit_manager *manager, sd_bus_message *signal)
+{
+	const char *path = sd_bus_message_get_path(signal);
+	struct blx__list *at;
+
+	blx__list_foreach (at, &manager->watches) {
+		struct blx__watched *watched = blx__container_of(at, struct blx__watched, link);
+
+		if (strcmp(watched->path, path) == 0) {
+			note_change(watched);
+		}
 		if (watched->parts != NULL &&
 			blx__parts_scan_has_news(&watched->parts->scan, signal)) {
 			blx__watched_read_again(watched);
@@ -527,6 +598,7 @@ int blx__unit_watch_begin(
 	watch->run_uid = 0;
 	watch->run = watched->run;
 	blx__timer_init(&watched->retry, on_retry, watched);
+	blx__timer_init(&watched->deferral, on_deferral, watched);
 	blx__timer_init(&watched->touched, on_touched, watched);
 	blx__timer_init(&watched->check, on_check, watched);
 	blx__list_init(&watched->turn);
@@ -540,10 +612,10 @@ int blx__unit_watch_begin(
 	}
 	parts_connect(watched);
 	fence_set(watched);
-	if (blx__bus_get(manager->bus) != NULL) {
-		blx__watched_read_again(watched);
-	} else {
+	if (blx__bus_get(manager->bus) == NULL) {
 		(void)blx__timer_start_ms(bus->env, &watched->lost, 0);
+	} else if (!blx__unit_lacks_are_pending(&watched->lacks)) { /* otherwise on_lacks() reads */
+		blx__watched_read_again(watched);
 	}
 	return 0;
 }

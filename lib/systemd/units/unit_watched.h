@@ -22,9 +22,12 @@ struct blx__watched {
 	bool reading; /* also while may is asked; counted in manager->reading */
 	bool again;   /* the unit changed while it was being read */
 	bool told;
-	blx_unit_status status;  /* as last reported */
-	struct blx__timer lost;  /* delays the report that the manager is lost */
-	struct blx__timer retry; /* reads again after a failure */
+	blx_unit_status status;     /* as last reported */
+	struct blx__timer lost;     /* delays the report that the manager is lost */
+	struct blx__timer retry;    /* reads again after a failure */
+	struct blx__timer deferral; /* ends is_deferred */
+	bool is_deferred;           /* a signal causes no read, because a start is in flight */
+	bool has_missed;            /* such a signal */
 	struct blx__unit_gater gater;
 	struct blx__unit_audit audit; /* while it reads other units, so does the watch */
 	int dir_id;                   /* of its drop-ins, for notices; -1: none */

@@ -227,6 +227,9 @@ static int answer(sd_bus_message *m)
 	if (strcmp(member, "GetAll") == 0) {
 		return reply_properties(m);
 	}
+	if (strcmp(member, "Get") == 0) { /* the driver then reads all properties */
+		return sd_bus_reply_method_return(m, "v", "s", "activating");
+	}
 	if (strcmp(member, "Ref") == 0 && script.error == NULL) {
 		return sd_bus_reply_method_return(m, "");
 	}
