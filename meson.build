@@ -105,6 +105,7 @@ if with_cli
   dep_edit = dependency('libedit', version: '>= 3.1', required: get_option('editline'))
   if dep_systemd.found()
     subdir('daemons/agentd')
+    subdir('daemons/gate')
     subdir('daemons/guard')
     subdir('daemons/helper')
   endif

@@ -48,9 +48,12 @@ cli_opt_names = custom_target('opt-names', output: 'opt_names.h', capture: true,
 cli_table = custom_target('verb-table', output: 'verb_table.c', capture: true,
   command: [python3, '-B', command_reader], depend_files: cli_checked)
 
-# The command finds blixard-guard beside itself, also in a build folder.
-cli_guard = not dep_systemd.found() ? [] : custom_target('guard-link', output: 'blixard-guard',
-  input: guard_exe, command: ['ln', '-sfr', '@INPUT@', '@OUTPUT@'])
+# blixard-guard and blixard-gate are looked for beside the command, also in a build folder.
+cli_guard = not dep_systemd.found() ? [] : [
+  custom_target('guard-link', output: 'blixard-guard', input: guard_exe,
+    command: ['ln', '-sfr', '@INPUT@', '@OUTPUT@']),
+  custom_target('gate-link', output: 'blixard-gate', input: gate_exe,
+    command: ['ln', '-sfr', '@INPUT@', '@OUTPUT@'])]
 
 blixard_exe = executable('blixard', cli_core, cli_verbs, cli_shell, cli_opt_names, cli_table,
   files(dep_curses.found() ? 'status/screen.c' : 'status/screen_none.c'),

@@ -103,6 +103,7 @@ systemd-sysusers %{_sysusersdir}/blixard.conf && systemd-tmpfiles --create %{_tm
 %doc README.md CHANGELOG.md
 %config(noreplace) %{_sysconfdir}/blixard.conf
 %{_bindir}/blixard
+%{_bindir}/blixard-gate
 %{_bindir}/blixard-guard
 %{_sbindir}/blixard*
 %{_mandir}/man[1578]/blixard*

@@ -11,10 +11,10 @@ package_make() { # NAME VERSION SOURCE BUILD
 	cp -r "$3/debian" "$top/"
 	# The real package depends on it. The library loads it on demand, so ldd does not name it.
 	http=$(PATH=$PATH:/sbin ldconfig -p | awk '$1 == "libmicrohttpd.so.12" && !seen++ { print $NF }')
-	for file in "$4"/{cli,daemons/*}/blixard{,-guard,-agentd,-helper}; do
+	for file in "$4"/{cli,daemons/*}/blixard{,-gate,-guard,-agentd,-helper}; do
 		[ -e "$file" ] || continue
 		case $file in
-		*/blixard | */blixard-guard) install -D -t "$root/usr/bin" "$file" ;;
+		*/blixard | */blixard-gate | */blixard-guard) install -D -t "$root/usr/bin" "$file" ;;
 		*) install -CD -t "$root/usr/sbin" "$file" ;;
 		esac
 		for library in $http $(ldd "$file" ${http:+"$http"} | awk '$2 == "=>" { print $3 }'); do

@@ -26,6 +26,6 @@ else
 endif
 lib_units = static_library('blx-units',
   units_files, 'allow_check.c', 'allow_needs.c', 'allow_rules.c', 'allow_user.c', 'carrier.c', 'list_choice.c',
-  'presence.c',
+  'gate_check.c', 'presence.c',
   dependencies: [dep_jansson, dep_systemd, dep_mnl, dep_uv, dep_openssl, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -415,6 +415,7 @@ static void op_destroy(struct blx__units *units)
 	blx__free(bus->run_dir);
 	blx__free(bus->unit_dir);
 	blx__free(bus->guard_command);
+	blx__free(bus->gate_command);
 	blx__allow_list_destroy(bus->allow);
 	blx__free(bus);
 }
@@ -436,6 +437,22 @@ static bool copy(char **to, const char *from)
 {
 	*to = from != NULL ? blx__strdup(from) : NULL;
 	return from == NULL || *to != NULL;
+}
+
+/* The gate runs as root, so blixard-gate must be as safe as the command. A command of release 0.3
+ * has none beside it. Returns false if out of memory. */
+static bool find_gate(struct blx__unit_bus *bus)
+{
+	BLX__CLEANUP_FREE char *path = NULL;
+
+	if (bus->guard_command == NULL) {
+		return true;
+	}
+	path = blx__strjoin(bus->guard_command, "-gate", "");
+	return path != NULL &&
+	       copy(&bus->gate_command, access(path, X_OK) == 0 && blx__path_trust(path, NULL) == 0
+						? path
+						: bus->guard_command);
 }
 
 static int make_dirs(struct blx__unit_bus *bus, blx_error *error)
@@ -485,7 +502,7 @@ int blx__unit_bus_create(struct blx__env *env, const struct blx__units_opts *opt
 		!copy(&bus->unit_dir, opts->unit_dir) ||
 		(opts->allow_file != NULL && (bus->allow = blx__allow_list_create(opts->allow_file,
 						      opts->kept_file)) == NULL) ||
-		!copy(&bus->guard_command, opts->guard_command)) {
+		!copy(&bus->guard_command, opts->guard_command) || !find_gate(bus)) {
 		rv = blx__error_set(error, BLX_ENOMEM, "units: out of memory");
 	} else {
 		rv = opts->holds_nothing ? 0 : make_dirs(bus, error);

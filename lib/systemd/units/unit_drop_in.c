@@ -44,7 +44,7 @@ static void add_command(struct blx__buf *buf, const struct blx__unit_manager *ma
 	const char words[] = {' ', '%', name, '\n', '\0'};
 
 	add(buf, prefix);
-	blx__unit_add_escaped(buf, bus->guard_command, "", "");
+	blx__unit_add_escaped(buf, bus->gate_command, "", "");
 	add(buf, "\" gate --run-dir");
 	add_word(buf, bus->run_dir);
 	if (manager->name[0] != '\0') {

@@ -24,14 +24,18 @@ static bool is_unusable(const blx_unit_status *status)
 	       status->load == BLX_UNIT_BAD;
 }
 
+/* The command is as good a gate as blixard-gate, and a drop-in of release 0.3 names the command. */
+static bool is_gate(const struct blx__unit_bus *bus, uint32_t sum)
+{
+	return sum == blx__unit_gate_sum(bus->gate_command, bus->run_dir) ||
+	       sum == blx__unit_gate_sum(bus->guard_command, bus->run_dir);
+}
+
 static bool is_in_effect(const struct blx__unit_gater *gater, const struct blx__unit_facts *facts)
 {
-	const struct blx__unit_bus *bus = gater->manager->owner;
-
 	return facts->loaded.is_bound != gater->form.stays && facts->loaded.needs_permit &&
 	       (facts->walled ? facts->loaded.requires_gate
-			      : facts->loaded.gate_sum ==
-					blx__unit_gate_sum(bus->guard_command, bus->run_dir));
+			      : is_gate(gater->manager->owner, facts->loaded.gate_sum));
 }
 
 /* systemd takes a timeout of 0 for none. The drop-in for a raised timeout overrides the gate's. */

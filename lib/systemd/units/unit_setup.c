@@ -435,8 +435,8 @@ static int add_setup(struct blx__unit_manager *manager, sd_bus_message *m, const
 	const struct blx__unit_setup *setup)
 {
 	const struct blx__unit_bus *owner = manager->owner;
-	const char *gate[] = {owner->guard_command, "gate", "--run-dir", owner->run_dir,
-		"--manager", manager->name, unit, NULL};
+	const char *gate[] = {owner->gate_command, "gate", "--run-dir", owner->run_dir, "--manager",
+		manager->name, unit, NULL};
 	char permit[BLX__START_PERMIT_PATH_SIZE];
 	char epoch[64];
 	char node[TEXT_SIZE];

@@ -26,6 +26,7 @@ debian_install_programs() { # DISK
 		awk '$1 ~ /^(libmicrohttpd.so.12|libarchive.so.13)$/ && !seen[$1]++ { print $NF }')
 	install -D "$BLIXARD" "$1/usr/bin/blixard"
 	[ ! -e "$BLIXARD-guard" ] || install -D "$BLIXARD-guard" "$1/usr/bin/blixard-guard"
+	[ ! -e "$BLIXARD-gate" ] || install -D "$BLIXARD-gate" "$1/usr/bin/blixard-gate"
 	install -D "$AGENTD" "$1/usr/sbin/blixard-agentd"
 	for library in "${lazy[@]}" $(ldd "$BLIXARD" "$AGENTD" "${lazy[@]}" | awk '$2 == "=>" { print $3 }' | sort -u); do
 		[ -e "$debian$library" ] || install -D -t "$1/usr/lib" "$library"

@@ -354,7 +354,7 @@ static void begin_in(const char *run_dir, const char *guard)
 
 static void begin(void)
 {
-	begin_in("", "/usr/bin/blixard");
+	begin_in("", "/nonexistent/blixard");
 }
 
 static void begin_oddly(void)
@@ -776,7 +776,7 @@ Test(unit_bus, an_exclusive_one_is_bound_and_gated_once, .init = begin, .fini = 
 	connect_it();
 	cr_assert_eq(perform_with(BLX_UNIT_START, &setup, 5000), 0, "%s", told.message);
 	cr_assert_not_null(strstr(drop_in(), "BindsTo=blixard-guard.service"));
-	cr_assert_not_null(strstr(drop_in(), "ExecCondition=\"+:/usr/bin/blixard\" gate"));
+	cr_assert_not_null(strstr(drop_in(), "ExecCondition=\"+:/nonexistent/blixard\" gate"));
 	cr_assert_not_null(strstr(drop_in(), "TimeoutStopSec=700ms"));
 	cr_assert_eq(atomic_load(&reloads), 1);
 	cr_assert_eq(atomic_load(&guards), 1);
