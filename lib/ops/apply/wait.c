@@ -70,7 +70,8 @@ static struct readiness pass_judge(struct readiness_pass *pass, const json_t *aw
 	return readiness;
 }
 
-/* Unless is_whole, it leaves out what was stable. */
+/* Unless is_whole, it leaves out what was stable, and asks the leader only for its first entry. A
+ * linearizable read makes each member work, and such a pass does not end the wait. */
 static int wait_pass(struct wait *wait, bool is_whole, blx_error *error)
 {
 	struct readiness_pass pass = {
@@ -89,6 +90,9 @@ static int wait_pass(struct wait *wait, bool is_whole, blx_error *error)
 			continue;
 		}
 		now = pass_judge(&pass, json_array_get(wait->awaited, i));
+		if (!is_whole) {
+			pass.verdicts.opts.consistency = BLX_READ_LOCAL;
+		}
 		if (pass.error.code == 0) {
 			bool is_same =
 				entry->is_judged && readiness_is_same(&now, &entry->readiness);
