@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/assert.h"
+#include "systemd/units/unit_absent.h"
 #include "systemd/units/unit_impl.h"
 
 #include <string.h>
@@ -89,12 +90,15 @@ static int on_reset(sd_bus_message *m, void *data, sd_bus_error *error)
 {
 	struct blx__unit_clear *clear = data;
 
-	(void)m;
 	(void)error;
 	clear->slot = sd_bus_slot_unref(clear->slot);
 	clear->read = (struct blx__unit_read){.cb = on_read, .data = clear};
 	clear->reading = true;
-	blx__unit_read_begin(&clear->read, clear->bus, clear->unit);
+	if (sd_bus_message_is_method_error(m, BLX__SD_DEST ".NoSuchUnit")) {
+		blx__unit_read_begin_absent(&clear->read, clear->bus, clear->unit);
+	} else {
+		blx__unit_read_begin(&clear->read, clear->bus, clear->unit);
+	}
 	return 0;
 }
 

@@ -3,6 +3,7 @@
 #include "store/record/service/command_escape.h"
 #include "systemd/units/parts/list.h"
 #include "systemd/units/start_permit.h"
+#include "systemd/units/unit_absent.h"
 #include "systemd/units/unit_command.h"
 #include "systemd/units/unit_ends.h"
 #include "systemd/units/unit_inputs.h"
@@ -36,7 +37,7 @@ static void describe_end(struct blx__unit_read *read, blx_unit_status *status)
 }
 
 /* Copies the results first, because cb may free or reuse read. */
-static void end(struct blx__unit_read *read, bool ok)
+void blx__unit_read_end(struct blx__unit_read *read, bool ok)
 {
 	blx_unit_status status = read->status;
 	char **triggers = read->triggers;
@@ -566,7 +567,7 @@ static int on_properties(sd_bus_message *m, void *data, sd_bus_error *error)
 	if (ok && read->wants_exec && read->status.load == BLX_UNIT_LOADED) {
 		blx__unit_read_exec(&read->facts.exec, m);
 	}
-	end(read, ok);
+	blx__unit_read_end(read, ok);
 	return 0;
 }
 

@@ -7,6 +7,7 @@
 #include "systemd/units/address/state.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/unit_absent.h"
 #include "systemd/units/unit_allow.h"
 #include "systemd/units/unit_deferral.h"
 #include "systemd/units/unit_ends.h"
@@ -42,7 +43,11 @@ static void read_next(struct blx__unit_manager *manager)
 		watched->reading = true;
 		manager->reading++;
 		blx__timer_stop(manager->owner->env, &watched->retry);
-		blx__unit_read_begin(&watched->read, bus, watched->watch->unit);
+		if (watched->watch->program != NULL && !watched->told) {
+			blx__unit_read_begin_absent(&watched->read, bus, watched->watch->unit);
+		} else {
+			blx__unit_read_begin(&watched->read, bus, watched->watch->unit);
+		}
 	}
 }
 
