@@ -17,6 +17,18 @@
 
 #define EXIT_USAGE 2
 
+/* In the words of the command, for which people may search their journals. */
+static void report(const char *unit, const blx_error *error)
+{
+	const char *cause = error->message;
+	size_t len = strlen(unit);
+
+	if (strncmp(cause, unit, len) == 0 && strncmp(cause + len, ": ", 2) == 0) {
+		cause += len + 2;
+	}
+	(void)fprintf(stderr, "blixard: gate %s: %s: %s\n", unit, blx_strerror(error->code), cause);
+}
+
 int main(int argc, char **argv)
 {
 	bool has_manager = argc == 7 && strcmp(argv[4], "--manager") == 0;
@@ -32,6 +44,6 @@ int main(int argc, char **argv)
 	if (rv == 0) {
 		return EXIT_SUCCESS;
 	}
-	(void)fprintf(stderr, "blixard-gate: %s\n", error.message);
+	report(argv[argc - 1], &error);
 	return rv == BLX_EEXIST ? BLX__GATE_EXIT_REPEATED : EXIT_FAILURE;
 }
