@@ -130,6 +130,7 @@ void blx__doing_finish(struct blx__doing *doing)
 	blx__doing_parts_drop(doing);
 	blx__doing_files_drop(doing);
 	blx__doing_drop_output(doing);
+	blx__check_run_drop(&doing->check);
 	blx__unit_reload_drop(&doing->reload);
 	blx__doing_yield(doing);
 	blx__timer_stop(bus->env, &doing->timer);

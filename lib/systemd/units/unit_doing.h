@@ -28,6 +28,7 @@
 #define BLX_SYS_UNIT_DOING_H
 
 #include "store/record/input/delivery.h"
+#include "systemd/units/unit_check.h"
 #include "systemd/units/unit_gater.h"
 
 enum step {
@@ -82,6 +83,7 @@ struct blx__doing {
 	bool has_told_prober;            /* that the parts are up */
 	struct blx__timer poll;          /* takes the step again */
 	struct blx__doing_files *files;  /* units/unit_update.h; NULL: no step has needed it */
+	struct blx__check_run check;
 	struct blx__timer timer;
 	struct blx__delivery delivery; /* zeroed: the start has no inputs */
 	bool restarts;                 /* also a start, if the unit runs without its inputs */

@@ -71,6 +71,7 @@ static void end_check(struct blx__doing *doing, const char *result)
 {
 	bool has_failed = strcmp(result, "failed") == 0;
 	bool is_done = strcmp(result, "done") == 0;
+	char cause[BLX__CHECK_CAUSE_SIZE];
 	blx_error error = BLX_ERROR_INIT;
 
 	if (doing->output_fd != 0 && (is_done || has_failed) &&
@@ -79,6 +80,9 @@ static void end_check(struct blx__doing *doing, const char *result)
 		blx__doing_fail(doing, error.code, "%s", error.message);
 	} else if (is_done) {
 		blx__doing_finish(doing);
+	} else if (has_failed && doing->check.manager != NULL) {
+		blx__check_run_explain(&doing->check, doing->call, cause);
+		blx__doing_fail(doing, BLX_EFAILED, "%s", cause);
 	} else {
 		blx__doing_fail(doing, has_failed ? BLX_EFAILED : BLX_ECANCELED,
 			"its job has ended as \"%.40s\"", result);

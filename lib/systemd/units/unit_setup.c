@@ -532,9 +532,6 @@ sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, s
 	return end(m, rv < 0 ? rv : add_delay(manager, m, setup));
 }
 
-/* The journal gets what the program writes to stderr, and how it has failed, but no line about a
- * probe that passes. Each probe has another name, because systemd may not have collected the unit
- * of the last one. */
 /* A unit with DynamicUser= has its own directories for temporary files. */
 static bool is_temporary(const char *path)
 {
@@ -553,8 +550,13 @@ static int add_draft(sd_bus_message *m, const struct blx__files_dir *dir)
 
 /* A fence agent prints an unknown option with its value, also a password. It logs its other errors
  * to syslog by itself. */
-static int add_streams(sd_bus_message *m, const struct blx__fence_agent_fds *agent)
+static int add_streams(sd_bus_message *m, const struct blx__fence_agent_fds *agent,
+	const struct blx__check_run *run)
 {
+	if (run->has_output) {
+		return sd_bus_message_append(m, "(sv)(sv)", "StandardOutputFileDescriptor", "h",
+			run->output_fd, "StandardErrorFileDescriptor", "h", run->output_fd);
+	}
 	if (agent == NULL) {
 		return sd_bus_message_append(m, "(sv)(sv)", "StandardOutput", "s", "null",
 			"StandardError", "s", "journal");
@@ -564,20 +566,23 @@ static int add_streams(sd_bus_message *m, const struct blx__fence_agent_fds *age
 		"StandardErrorFileDescriptor", "h", agent->out);
 }
 
-/* agent and tested may be NULL. */
+/* The journal gets no line about a probe that passes. Each probe has another name, because systemd
+ * may not have collected the unit of the last one. agent and tested may be NULL. */
 static sd_bus_message *check_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const struct blx__unit_setup *setup, const char *user,
-	const struct blx__fence_agent_fds *agent, const struct blx__files_dir *tested)
+	const struct blx__fence_agent_fds *agent, const struct blx__files_dir *tested,
+	struct blx__check_run *run)
 {
 	bool is_dynamic = user[0] == '\0' && strcmp(manager_name(manager), "system") == 0;
 	const char *launcher = manager->owner->guard_command;
 	sd_bus_message *m = NULL;
 	const char *tag = agent != NULL ? "blixard-fence" : BLX__CHECK_TAG;
-	char unit[64];
+	const char *unit = run->unit;
 	int rv;
 
 	launcher = is_dynamic && is_temporary(launcher) ? NULL : launcher;
-	(void)snprintf(unit, sizeof unit, "%s-%016" PRIx64 ".service", tag,
+	run->has_temporary_user = is_dynamic;
+	(void)snprintf(run->unit, sizeof run->unit, "%s-%016" PRIx64 ".service", tag,
 		blx__random_u64(manager->owner->env));
 	rv = begin(bus, unit, setup->service, "inactive-or-failed", &m);
 	rv = rv < 0 ? rv : blx__unit_command_append(m, launcher, setup, 0);
@@ -591,7 +596,7 @@ static sd_bus_message *check_message(struct blx__unit_manager *manager, sd_bus *
 	if (rv >= 0 && tested != NULL) {
 		rv = add_draft(m, tested);
 	}
-	rv = rv < 0 ? rv : add_streams(m, agent);
+	rv = rv < 0 ? rv : add_streams(m, agent, run);
 	if (rv >= 0 && user[0] != '\0') {
 		rv = sd_bus_message_append(m, "(sv)", "User", "s", user);
 	} else if (rv >= 0 && is_dynamic) {
@@ -626,13 +631,14 @@ sd_bus_message *blx__unit_account_message(
 
 sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const struct blx__unit_setup *setup, const char *user,
-	const struct blx__fence_agent_fds *agent)
+	const struct blx__fence_agent_fds *agent, struct blx__check_run *run)
 {
-	return check_message(manager, bus, setup, user, agent, NULL);
+	return check_message(manager, bus, setup, user, agent, NULL, run);
 }
 
 sd_bus_message *blx__unit_test_message(struct blx__unit_manager *manager, sd_bus *bus,
-	const struct blx__unit_setup *setup, const char *user, const struct blx__files_dir *dir)
+	const struct blx__unit_setup *setup, const char *user, const struct blx__files_dir *dir,
+	struct blx__check_run *run)
 {
-	return check_message(manager, bus, setup, user, NULL, dir);
+	return check_message(manager, bus, setup, user, NULL, dir, run);
 }

@@ -126,9 +126,10 @@ static void test(struct blx__doing *doing)
 
 	setup.argv = files->argv;
 	files->is_testing = true;
+	blx__check_run_begin(&doing->check, doing->manager);
 	blx__doing_send(doing,
 		blx__unit_test_message(doing->manager, blx__bus_get(doing->manager->bus), &setup,
-			doing->user, &files->dir),
+			doing->user, &files->dir, &doing->check),
 		blx__doing_on_job);
 }
 
@@ -153,14 +154,15 @@ static void draft(struct blx__doing *doing)
 void blx__doing_update_ended(struct blx__doing *doing, const char *result)
 {
 	bool is_testing = doing->files->is_testing;
+	char cause[BLX__CHECK_CAUSE_SIZE];
 
 	if (strcmp(result, "done") == 0) {
 		(is_testing ? put_in_place : succeed)(doing);
 	} else if (strcmp(result, "failed") != 0 && strcmp(result, "timeout") != 0) {
 		blx__doing_fail(doing, BLX_ECANCELED, "a job has ended as \"%.40s\"", result);
 	} else if (is_testing) {
-		blx__doing_fail(doing, BLX_EFAILED,
-			"its reload_test has failed; see \"journalctl -t " BLX__CHECK_TAG "\"");
+		blx__check_run_explain(&doing->check, doing->call, cause);
+		blx__doing_fail(doing, BLX_EFAILED, "its reload_test has failed: %s", cause);
 	} else {
 		blx__doing_fail(doing, BLX_EFAILED, "its ExecReload= has failed; see its log");
 	}

@@ -62,9 +62,10 @@ void blx__doing_update_ended(struct blx__doing *doing, const char *result);
 /* For BLX__UNIT_CHECK. agent is NULL unless the program is a fence agent. */
 sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const struct blx__unit_setup *setup, const char *user,
-	const struct blx__fence_agent_fds *agent);
+	const struct blx__fence_agent_fds *agent, struct blx__check_run *run);
 /* Like blx__unit_check_message(), for a program that finds the draft in place of the directory. */
 sd_bus_message *blx__unit_test_message(struct blx__unit_manager *manager, sd_bus *bus,
-	const struct blx__unit_setup *setup, const char *user, const struct blx__files_dir *dir);
+	const struct blx__unit_setup *setup, const char *user, const struct blx__files_dir *dir,
+	struct blx__check_run *run);
 
 #endif

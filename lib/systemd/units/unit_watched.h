@@ -45,6 +45,7 @@ struct blx__watched {
 	bool has_warned;           /* that the unit is not gated */
 	char run_user[BLX__RUN_USER_SIZE]; /* by the last read, like the next */
 	uint32_t run_uid;
+	uint32_t check_sum; /* of the failed check that was logged last: units/unit_check.h */
 	struct blx__unit_run_facts run; /* units/unit_upgrades.h, like the next */
 	uint32_t run_pid;               /* the main process that run.replaced is about */
 	sd_bus_slot *job_slot;          /* of the query for the type of its job; NULL: none */

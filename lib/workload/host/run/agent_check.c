@@ -138,20 +138,33 @@ static enum blx__probe_outcome outcome_of(int code)
 	}
 }
 
+/* The driver's message is "check UNIT: CAUSE". */
+static void explain_failure(
+	const struct command *command, const blx_error *error, char ret_text[BLX__PROBE_TEXT_SIZE])
+{
+	const char *cause = strstr(error->message, ": ");
+
+	if (now_ns(command->agent) - command->began_ns >=
+			command->setup.stop_timeout_ms * BLX__NS_PER_MS &&
+		strstr(error->message, ": exit status") == NULL) {
+		(void)snprintf(ret_text, BLX__PROBE_TEXT_SIZE, "%.120s has not succeeded in time",
+			command->argv[0]);
+	} else {
+		(void)snprintf(ret_text, BLX__PROBE_TEXT_SIZE, "%.90s has failed%.95s",
+			command->argv[0], cause != NULL ? cause : "");
+	}
+}
+
 static void on_command_done(struct blx__unit_call *call, const blx_error *error)
 {
 	struct command *command = call->data;
 	struct blx__agent *agent = command->agent;
-	bool is_late = now_ns(agent) - command->began_ns >=
-		       command->setup.stop_timeout_ms * BLX__NS_PER_MS;
 	char text[BLX__PROBE_TEXT_SIZE];
 
 	INVARIANT(agent->under_way > 0);
 	agent->under_way--;
 	if (command->check != NULL) {
-		(void)snprintf(text, sizeof text,
-			"%.120s has %s; see journalctl -t " BLX__CHECK_TAG, command->argv[0],
-			is_late ? "not succeeded in time" : "failed");
+		explain_failure(command, error, text);
 		command->check->command = NULL;
 		if (error->code == BLX_EPERM) {
 			check_note_forbidden(agent, command->check, error->message);
