@@ -9,4 +9,7 @@
  * success the process becomes journalctl. */
 int logs_serve(struct request *request, const char *dir);
 
+/* Returns whether journalctl can read the journal. Once it could, later calls cost nothing. */
+bool logs_try_journalctl(void);
+
 #endif

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * blixard-helper: does for a member what the member's sandbox forbids. systemd starts one process
- * for each connection, which is its standard input and output. The helper trusts no request.
+ * blixard-helper: does for a member what the member's sandbox forbids. Each connection has a
+ * process of its own, and is its standard input and output. The helper trusts no request.
  */
 #include "data.h"
 #include "exec/exec.h"
 #include "host.h"
 #include "last_run.h"
+#include "listener.h"
 #include "logs.h"
 #include "programs/programs.h"
 #include "request.h"
@@ -70,6 +71,10 @@ static int serve(const struct mode *mode, const char *dir, const char *line)
 	struct request request;
 	int rv;
 
+	if (mode->serve == logs_serve && line == NULL && listener_is_given()) {
+		(void)logs_try_journalctl();
+		listener_fork();
+	}
 	(void)signal(SIGPIPE, SIG_IGN);
 	rv = line != NULL ? request_parse(&request, line, STDOUT_FILENO)
 			  : request_read(&request, STDIN_FILENO, STDOUT_FILENO);
