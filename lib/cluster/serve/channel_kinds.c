@@ -2,6 +2,7 @@
 #include "cluster/serve/channel_kinds.h"
 
 #include "cluster/group/group.h"
+#include "cluster/serve/channel_copies.h"
 #include "cluster/serve/channel_programs.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
@@ -27,6 +28,7 @@ struct source {
 	const struct blx__channel_spec *spec;
 	const char *node;   /* this member */
 	const void *record; /* zeroed, if the kind needs none and there is none */
+	json_t *copies;     /* of the logs of copies: serve/channel_copies.h; otherwise NULL */
 };
 
 /* Each of these functions adds the fields of its verb to the request. */
@@ -40,33 +42,49 @@ static int add(json_t *request, json_t *fields)
 	return rv == 0 ? 0 : BLX_ENOMEM;
 }
 
-static int add_logs(
-	json_t *request, const struct blx__channel_spec *spec, json_t *unit, const char *manager)
+/* Takes the fields that select the units. */
+static int add_logs(json_t *request, const struct blx__channel_spec *spec, json_t *units)
 {
-	return add(request,
-		json_pack("{s:o, s:s, s:I, s:I, s:b, s:b}", "unit", unit, "manager", manager,
-			"lines", (json_int_t)spec->number, "age_ms", (json_int_t)spec->amount,
-			"follow", (spec->flags & BLX__CHANNEL_FOLLOW) != 0, "json",
-			(spec->flags & BLX__CHANNEL_JSON) != 0));
+	int rv = add(request, units);
+
+	return rv != 0 ? rv
+		       : add(request, json_pack("{s:I, s:I, s:b, s:b}", "lines",
+					      (json_int_t)spec->number, "age_ms",
+					      (json_int_t)spec->amount, "follow",
+					      (spec->flags & BLX__CHANNEL_FOLLOW) != 0, "json",
+					      (spec->flags & BLX__CHANNEL_JSON) != 0));
 }
 
+/* Earlier copies of the same name may have had other units. */
 static int add_service_logs(const struct source *source, json_t *request, blx_error *error)
 {
 	const struct blx__service *service = source->record;
+	json_t *units;
 
 	if (service->unit[0] == '\0') {
-		return blx__error_set(error, BLX_ECONFLICT, "the service has no unit");
+		return source->copies != NULL && !blx__service_is_copy(service)
+			       ? add_logs(request, source->spec, json_incref(source->copies))
+			       : blx__error_set(error, BLX_ECONFLICT, "the service has no unit");
 	}
-	return add_logs(request, source->spec, json_string(service->unit), service->manager);
+	units = json_pack("{s:s, s:s}", "unit", service->unit, "manager", service->manager);
+	if (json_array_size(json_object_get(source->copies, "families")) > 1 &&
+		json_object_update_missing(units, source->copies) != 0) {
+		json_decref(units);
+		return BLX_ENOMEM;
+	}
+	return add_logs(request, source->spec, units);
 }
 
 static int add_vm_logs(const struct source *source, json_t *request, blx_error *error)
 {
 	(void)error;
 	return add_logs(request, source->spec,
-		json_sprintf(
-			BLX__VM_UNIT_FORMAT, blx__vm_machine(source->spec->name, source->record)),
-		"");
+		source->copies != NULL
+			? json_incref(source->copies)
+			: json_pack("{s:o, s:s}", "unit",
+				  json_sprintf(BLX__VM_UNIT_FORMAT,
+					  blx__vm_machine(source->spec->name, source->record)),
+				  "manager", ""));
 }
 
 static int add_exec(const struct source *source, json_t *request, blx_error *error)
@@ -241,6 +259,19 @@ static int permit_sources(struct blx__group *group, const struct blx__pass *pass
 		       : permit_outdated(item, error);
 }
 
+/* Any number may have been that of a copy, and a rule may deny the right at a single one. */
+static int permit_all_copies(const struct blx__pass *pass, const struct blx__channel_spec *spec,
+	const struct blx__subject *subject, blx_error *error)
+{
+	const char *dir = blx__record_of(kinds[spec->kind].record)->dir;
+	const uint8_t *key = (const uint8_t *)dir;
+	enum blx__right right = kinds[spec->kind].row.right;
+
+	return blx__pass_allows_below(pass, right, key, strlen(dir))
+		       ? 0
+		       : blx__access_refuse(subject, right, key, strlen(dir), error);
+}
+
 int blx__channel_permit(struct blx__group *group, const struct blx__channel_spec *spec,
 	const struct blx__subject *subject, blx_error *error)
 {
@@ -264,6 +295,10 @@ int blx__channel_permit(struct blx__group *group, const struct blx__channel_spec
 	}
 	if (rv == 0 && permit.pass.is_bound && spec->kind == BLX__CHANNEL_EXEC) {
 		rv = permit_sources(group, &permit.pass, subject, &key, error);
+	}
+	if (rv == 0 && permit.pass.is_bound && row->is_of_logs &&
+		blx__channel_names_deployment(blx__group_info(group)->catalog, spec->name)) {
+		rv = permit_all_copies(&permit.pass, spec, subject, error);
 	}
 	blx__permit_end(&permit);
 	return rv;
@@ -355,9 +390,21 @@ static int compose_of_record(struct blx__group *group, const struct blx__channel
 	struct source source = {.spec = spec, .node = blx__group_own_name(group), .record = record};
 	int rv = record != NULL ? load(group, spec, record, error) : BLX_ENOMEM;
 
+	if (rv == 0 && spec->kind == BLX__CHANNEL_SERVICE_LOGS && blx__service_is_copy(record)) {
+		/* Without an answer, the logs are those of its present unit. */
+		(void)blx__channel_copies_select(blx__group_info(group)->catalog,
+			BLX_RECORD_SERVICE, spec->name, &source.copies, NULL);
+	} else if (rv == BLX_ENOENT && kinds[spec->kind].row.is_of_logs) {
+		rv = blx__channel_copies_select(blx__group_info(group)->catalog,
+			kinds[spec->kind].record, spec->name, &source.copies, error);
+		if (rv == 0 && error != NULL) {
+			*error = (blx_error)BLX_ERROR_INIT;
+		}
+	}
 	if (rv == 0) {
 		rv = write_line(&source, line, error);
 	}
+	json_decref(source.copies);
 	return rv == BLX_ENOMEM ? blx__error_set(error, rv, "out of memory") : rv;
 }
 

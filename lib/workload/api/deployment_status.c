@@ -388,11 +388,13 @@ static json_t *version_json(const struct blx__version *version)
 
 	blx__template_drop_serials(template);
 	blx__time_format(version->created_at, time);
-	return json_pack("{s:I, s:s, s:s, s:I, s:s, s:s, s:o, s:o}", "version",
+	return json_pack("{s:I, s:s, s:s, s:I, s:s, s:s, s:o, s:o, s:s*, s:s*}", "version",
 		(json_int_t)version->version, "state", blx__version_states[version->state], "cause",
 		blx__version_causes[version->cause], "from", (json_int_t)version->from,
 		"created_at", time, "detail", version->detail, "service", template,
-		"changed_inputs", blx__version_changed_inputs(version));
+		"changed_inputs", blx__version_changed_inputs(version), "failed_copy",
+		json_string_value(json_object_get(version->json, "failed_copy")), "failed_node",
+		json_string_value(json_object_get(version->json, "failed_node")));
 }
 
 static json_t *status_json(const struct status *status)

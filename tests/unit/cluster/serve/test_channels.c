@@ -263,6 +263,68 @@ Test(channels, the_member_composes_the_request_from_the_record, .init = begin, .
 	cr_assert(has_heard("{\"verb\":\"balloon\",\"name\":\"v\",\"size\":64}\n"));
 }
 
+static void put_deployment(void)
+{
+	put("/:config/version", "4");
+	put("/:deployments/app",
+		"{\"copies\":2,\"wanted\":\"Running\",\"versions\":["
+		"{\"version\":1,\"state\":\"Complete\",\"cause\":\"Define\",\"template\":"
+		"{\"unit\":\"old@.service\"}},"
+		"{\"version\":2,\"state\":\"Complete\",\"cause\":\"Define\",\"template\":"
+		"{\"unit\":\"redis@6379.service\"}},"
+		"{\"version\":3,\"state\":\"Pending\",\"cause\":\"Define\",\"template\":"
+		"{\"command\":[\"/bin/app\"]}}]}");
+}
+
+Test(channels, the_versions_name_the_units_of_removed_copies, .init = begin, .fini = end)
+{
+	put_deployment();
+
+	cr_assert_eq(OPEN(1, SERVICE_LOGS, "app", .number = 5), 0);
+	cr_assert(has_heard("{\"verb\":\"logs\",\"name\":\"app\",\"families\":[\"app..service\","
+			    "\"redis@6379.service\",\"old@.service\"],\"manager\":\"\",\"lines\":5,"
+			    "\"age_ms\":0,\"follow\":false,\"json\":false}\n"));
+	cr_assert_eq(OPEN(2, SERVICE_LOGS, "app.12"), 0);
+	cr_assert(
+		has_heard("{\"verb\":\"logs\",\"name\":\"app.12\",\"families\":[\"app.12.service\","
+			  "\"redis@6379.service\",\"old@12.service\"],\"manager\":\"\",\"lines\":0,"
+			  "\"age_ms\":0,\"follow\":false,\"json\":false}\n"));
+
+	put("/:services/app.2", "{\"state\":\"Stopped\",\"unit\":\"old@2.service\","
+				"\"copy_of\":\"app\",\"copy_digest\":1}");
+	cr_assert_eq(OPEN(4, SERVICE_LOGS, "app.2"), 0);
+	cr_assert(has_heard(
+		"{\"verb\":\"logs\",\"name\":\"app.2\",\"unit\":\"old@2.service\",\"manager\":\"\","
+		"\"families\":[\"app.2.service\",\"redis@6379.service\",\"old@2.service\"],"
+		"\"lines\":0,\"age_ms\":0,\"follow\":false,\"json\":false}\n"));
+
+	cr_assert_eq(OPEN(3, VM_LOGS, "app"), BLX_ENOENT);
+	cr_assert_eq(OPEN(3, SERVICE_LOGS, "app.0"), BLX_ENOENT);
+	cr_assert_eq(OPEN(3, SERVICE_LOGS, "app.01"), BLX_ENOENT);
+	cr_assert_eq(OPEN(3, SERVICE_LOGS, "app.1x"), BLX_ENOENT);
+	cr_assert_eq(OPEN(3, SERVICE_LOGS, "other.1"), BLX_ENOENT);
+}
+
+Test(channels, all_copies_at_once_need_the_right_at_all_services, .init = begin, .fini = end)
+{
+	put_deployment();
+
+	allow("/:deployments/**", "svc");
+	cr_assert_eq(OPEN(1, SERVICE_LOGS, "app"), BLX_EPERM);
+	cr_assert_eq(OPEN(1, SERVICE_LOGS, "app.1"), BLX_EPERM);
+	allow("/:services/app", "svc");
+	cr_assert_eq(OPEN(1, SERVICE_LOGS, "app"), BLX_EPERM);
+	allow("/:services/app.*", "svc");
+	cr_assert_eq(OPEN(1, SERVICE_LOGS, "app.1"), 0);
+	allow("/:services/**", "svc");
+	cr_assert_eq(OPEN(2, SERVICE_LOGS, "app"), 0);
+
+	put("/:acl/but", "{\"subject\":\"client:*\",\"pattern\":\"/:services/app.2\","
+			 "\"rights\":[\"svc\"],\"deny\":true}");
+	cr_assert_eq(OPEN(3, SERVICE_LOGS, "app"), BLX_EPERM);
+	cr_assert_eq(OPEN(3, SERVICE_LOGS, "app.2"), BLX_EPERM);
+}
+
 Test(channels, a_member_that_is_behind_does_not_deny_a_record, .init = begin, .fini = end)
 {
 	group.info.caught_up = false;

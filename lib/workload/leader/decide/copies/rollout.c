@@ -327,6 +327,16 @@ static bool failures_fail_version(const struct blx__copies *copies)
 	       !blx__failures_are_kept(copies);
 }
 
+/* The copy will be removed, and its logs are asked for by its name and node. Without memory, the
+ * version only lacks these. */
+static void note_failed_copy(const struct blx__copies *copies, const struct blx__copy *copy)
+{
+	json_t *version = copies->versions[BLX__TARGET]->json;
+
+	(void)json_object_set_new(version, "failed_copy", json_string(copy->service->name));
+	(void)json_object_set_new(version, "failed_node", json_string(copy->service->copy_node));
+}
+
 static bool has_crashed(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX])
 {
 	for (size_t i = 0; i < copies->count; i++) {
@@ -354,6 +364,7 @@ static bool has_crashed(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX
 					? ", as a copy has on another node"
 					: "");
 			add_detail(copies, copy, ret_why);
+			note_failed_copy(copies, copy);
 			return true;
 		}
 	}
@@ -380,6 +391,7 @@ static void explain_overdue(const struct blx__copies *copies, char ret_why[BLX__
 				"%s did not get healthy on %s within the deadline",
 				copy->service->name, copy->service->copy_node);
 			add_detail(copies, copy, ret_why);
+			note_failed_copy(copies, copy);
 			return;
 		}
 	}
