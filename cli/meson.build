@@ -35,7 +35,7 @@ cli_verbs = files('acl/acl.c', 'apply/apply.c', 'apply/content.c', 'bench/bench.
   'svc/data_warning.c', 'svc/definition.c', 'svc/diff.c', 'svc/endpoints.c',
   'svc/exec.c',
   'svc/logs.c', 'svc/service_rm.c', 'svc/service_set.c', 'svc/services.c', 'svc/stay.c', 'svc/svc.c',
-  'frame/replace.c', 'frame/wait.c', 'frame/wait_judges.c',
+  'frame/quote.c', 'frame/replace.c', 'frame/wait.c', 'frame/wait_judges.c',
   'svc/logs_merge.c', 'svc/logs_sources.c', 'svc/program.c',
   'svc/obstacles.c', 'token/tokens.c', 'view/views.c', 'vm/console.c', 'vm/vm_define.c', 'vm/vm_hints.c',
   'vm/vm_host.c', 'vm/vm_runner.c', 'vm/vm_upgrade.c', 'vm/vms.c', 'watch/events.c', 'watch/triggers.c',

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* apply: applies the services, VMs and settings in files. dump: prints such a file. */
 #include "cli.h"
+#include "quote.h"
 #include "svc/data.h"
 #include "content.h"
 #include "definition.h"
@@ -9,7 +10,10 @@
 #define FIND_MS 200
 
 /* A note names this many entries, and counts the others. */
-#define NAMED_MAX   20
+#define NAMED_MAX 20
+
+/* A wait quotes the logs of this many entries that are not ready. */
+#define QUOTED_MAX  5
 
 #define PLAIN_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./-"
 
@@ -430,6 +434,7 @@ static int wait_print(struct ctx *ctx, blx_apply *apply, blx_error *error)
 	struct wait wait = {await_all, .data = &awaited, .limit_ms = WAIT_MS, .judge = judge_first,
 		.ends_by_itself = true};
 	const json_t *not_ready;
+	size_t quoted = 0;
 
 	(void)wait_run(ctx, &wait, error);
 	if (ctx->json) {
@@ -440,6 +445,9 @@ static int wait_print(struct ctx *ctx, blx_apply *apply, blx_error *error)
 	FOREACH_ITEM (entry, not_ready) {
 		hint(ctx, "%s %s is not ready: %s", status_text(entry, "kind"),
 			status_text(entry, "name"), status_text(entry, "cause"));
+		if (quoted++ < QUOTED_MAX) {
+			quote_failure(ctx, status_text(entry, "name"));
+		}
 	}
 	if (error->code == BLX_EFAILED) {
 		hint(ctx, "blixard: apply: the files are applied, but not all is ready");

@@ -2,6 +2,7 @@
 /* The verbs that change a deployment, and wait for it. */
 #include "cli.h"
 #include "svc/obstacles.h"
+#include "quote.h"
 #include "definition.h"
 
 #include <poll.h>
@@ -64,7 +65,7 @@ static void wait_for(struct ctx *ctx, uint64_t version)
 		wait_judge_rollout, .only_waits = true};
 	const json_t *status;
 
-	must(ctx, wait_run(ctx, &wait, ctx->error));
+	must(ctx, quote_after_wait(ctx, wait.name, wait_run(ctx, &wait, ctx->error)));
 	status = status_for_hints(ctx);
 	if (status_is(status, "rollout", "Stopped")) {
 		const json_t *copy = blx__copy_unconfirmed(status);

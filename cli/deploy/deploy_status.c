@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* deploy ls, status and history. */
 #include "cli.h"
+#include "quote.h"
+
+/* Of the column CHANGED, without the count of what does not fit. */
+#define CHANGES_WIDTH 40
 
 /* A version stays Complete when copies fail later. */
 static const char *rollout_of(const json_t *status)
@@ -103,23 +107,74 @@ VERB(deploy_status, VERB_CONNECTED)
 	json_t *status = read_status(ctx, &stale);
 	int rv = out_show(ctx, stale_add(ctx, &stale, status), print_status);
 
+	if (!status_flag(status, "settled") || status_has_text(status, "failure")) {
+		quote_failure(ctx, ctx->args.words[0]);
+	}
 	return stale_exit_code(&stale, rv, status_flag(status, "settled"));
 }
 
-static void add_cause(struct out_table *table, const json_t *version)
+/* Returns the names of the fields and inputs in which a version differs from the one before it. */
+static const char *changes_of(const struct ctx *ctx, const json_t *version, const json_t *before)
 {
-	out_table_fill(table, version,
-		status_integer(version, "from") != 0 ? "{cause} (as {from})" : "{cause}");
+	json_t *now = json_object_get(version, "service");
+	json_t *then = json_object_get(before, "service");
+	json_t *names = KEEP(ctx, json_array());
+	const char *text = "";
+
+	FOREACH_FIELD (name, value, now) {
+		if (then != NULL && !json_equal(value, json_object_get(then, name))) {
+			ctx_append_new(ctx, names, json_string(name));
+		}
+	}
+	FOREACH_FIELD (name, value, then) {
+		if (json_object_get(now, name) == NULL) {
+			ctx_append_new(ctx, names, json_string(name));
+		}
+	}
+	(void)json_array_extend(names, json_object_get(version, "changed_inputs"));
+	for (size_t i = 0; i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+
+		if (i > 0 && strlen(text) + strlen(name) > CHANGES_WIDTH) {
+			return ctx_format(ctx, "%s and %zu more", text, json_array_size(names) - i);
+		}
+		text = ctx_format(ctx, "%s%s%s", text, i > 0 ? ", " : "", name);
+	}
+	return text;
+}
+
+/* The cause of a failure is too long for a column. */
+static void print_history(const struct ctx *ctx, const json_t *root)
+{
+	struct out_table table =
+		out_table_of("VERSION", "CREATED", "CAUSE", "STATE", "CHANGED", NULL);
+	const json_t *versions = json_object_get(root, "versions");
+	const json_t *before = NULL;
+	const char *gap = "\n";
+
+	FOREACH_ITEM (version, versions) {
+		out_table_fill(&table, version, "version");
+		out_table_fill(&table, version, "{created_at}");
+		out_table_fill(&table, version,
+			status_integer(version, "from") != 0 ? "{cause} (as {from})" : "{cause}");
+		out_table_fill(&table, version, "state");
+		out_table_add(&table, changes_of(ctx, version, before));
+		before = version;
+	}
+	out_table_print(&table);
+	FOREACH_ITEM (version, versions) {
+		if (status_has_text(version, "detail")) {
+			printf("%s", gap);
+			out_fill(version, "version {version}: {detail}\n");
+			gap = "";
+		}
+	}
 }
 
 VERB(deploy_history, VERB_CONNECTED)
 {
-	static const struct status_column columns[] = {{"VERSION", "version"},
-		{"CREATED", "{created_at}"}, {"CAUSE", .add = add_cause}, {"STATE", "state"},
-		{"CHANGED", "{changed_inputs}"}, {"SERVICE", "{service:json}"},
-		{"DETAIL", "{detail}"}, {0}};
 	struct stale stale;
 	json_t *versions = json_object_get(KEEP(ctx, read_status(ctx, &stale)), "versions");
 
-	return status_show_rows(ctx, json_pack("{s:O}", "versions", versions), "versions", columns);
+	return out_show(ctx, json_pack("{s:O}", "versions", versions), print_history);
 }

@@ -144,10 +144,15 @@ const char *record_state(const json_t *record)
 			     (status_is(record, "readiness", "NotReady") ||
 				     status_is(record, "reason", "CheckFailed"));
 
-	return status_is(record, "state", "Running") && !is_own_report &&
-			       is_among(status_text(record, "verdict"), "Down Unconfirmed")
+	if (!status_is(record, "state", "Running") || is_own_report) {
+		return status_text(record, "state");
+	}
+	if (status_is(record, "verdict", "Down")) {
+		return "down";
+	}
+	return status_is(record, "verdict", "Unconfirmed")
 		       ? "unknown; it was Running at its last report"
-		       : status_text(record, "state");
+		       : "Running";
 }
 
 static bool is_unready(const json_t *record)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli.h"
+#include "quote.h"
 
 #include <poll.h>
 #include <sys/eventfd.h>
@@ -181,7 +182,7 @@ void wait_if_wanted(struct ctx *ctx, const struct wait *wait)
 {
 	ctx_connect(ctx);
 	must(ctx, opt_flag(&ctx->args, OPT_WAIT)
-			  ? wait_run(ctx, wait, ctx->error)
+			  ? quote_after_wait(ctx, wait->name, wait_run(ctx, wait, ctx->error))
 			  : wait->call(ctx->client, wait, ctx_left_ms(ctx), ctx->error));
 }
 

@@ -2,6 +2,7 @@
 /* The verbs that define, run and show jobs. */
 #include "cli.h"
 #include "svc/obstacles.h"
+#include "quote.h"
 #include "definition.h"
 
 /* ---- runs ----------------------------------------------------------------------- */
@@ -50,6 +51,9 @@ static void wait_for_success(struct ctx *ctx, uint64_t run)
 {
 	int code = wait_for(ctx, run);
 
+	if (!opt_flag(&ctx->args, IF_DECLARED(OPT_RUN))) { /* the last lines are of the last run */
+		(void)quote_after_wait(ctx, ctx->args.words[0], code);
+	}
 	if (code == BLX_EFAILED) {
 		blx_error failure = *ctx->error;
 
@@ -205,5 +209,8 @@ static void print_job(const struct ctx *ctx, const json_t *job)
 
 VERB(job_status, VERB_CONNECTED)
 {
-	return out_show(ctx, job_read(ctx), print_job);
+	int rv = out_show(ctx, job_read(ctx), print_job);
+
+	quote_failure(ctx, ctx->args.words[0]);
+	return rv;
 }

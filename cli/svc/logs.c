@@ -184,31 +184,60 @@ static int print_here(struct ctx *ctx, const struct logs_query *query)
 
 /* ---- all journals of a name ----------------------------------------------------- */
 
-static int print_merged(struct ctx *ctx, const struct logs_query *query)
+static int merge_sources(struct ctx *ctx, const struct logs_query *query)
 {
 	json_t *sources = KEEP(ctx, json_array());
-	const char *node = query->opts.node;
-	int rv;
+	bool is_on_a_node = false;
 
 	must(ctx, logs_sources(ctx, query, true, sources, ctx->error));
-	if (json_array_size(sources) == 0 && (query->opts.flags & BLX_LOGS_FOLLOW) == 0) {
+	FOREACH_ITEM (source, sources) {
+		is_on_a_node = is_on_a_node || !status_flag(source, "former");
+	}
+	if (!is_on_a_node && (query->opts.flags & BLX_LOGS_FOLLOW) != 0 && !query->is_by_copy) {
+		hint(ctx, "%s has not started yet; waiting for it", query->name);
+	}
+	return logs_merge(ctx, query, sources);
+}
+
+static int print_merged(struct ctx *ctx, struct logs_query *query)
+{
+	const char *node = query->opts.node;
+	int rv = merge_sources(ctx, query);
+
+	if (rv == LOGS_NOTHING && query->kind == KIND_DEPLOYMENT) {
+		query->is_by_copy = true;
+		rv = merge_sources(ctx, query);
+	}
+	if (rv == LOGS_NOTHING) {
 		return fail_with(ctx, BLX_ENOENT,
 			"read the logs of %s: it is %s%s; see \"blixard %s status %s\"",
 			query->name, node != NULL ? "not on " : "on no node",
 			node != NULL ? node : "", name_kinds[query->kind].noun, query->name);
 	}
-	if (json_array_size(sources) == 0) {
-		hint(ctx, "%s has not started yet; waiting for it", query->name);
-	}
-	rv = logs_merge(ctx, query, sources);
 	return rv == LOGS_NO_HELPER ? print_here(ctx, query) : rv;
+}
+
+static bool is_of_kind(const struct ctx *ctx, int kind, const char *name)
+{
+	const char *path = ctx_format(ctx, "%s/%s", name_kinds[kind].directory, name);
+
+	return ctx_probe(ctx, path, READ_OPTS(ctx)) == 0;
+}
+
+static bool is_removed_copy(const struct ctx *ctx, const char *name)
+{
+	char deployment[BLX_NAME_SIZE];
+
+	return logs_deployment_of(name, deployment) && !is_of_kind(ctx, KIND_SERVICE, name) &&
+	       is_of_kind(ctx, KIND_DEPLOYMENT, deployment);
 }
 
 VERB(logs, VERB_MEMBER | VERB_LONG)
 {
 	struct logs_query query = take_query(ctx);
 
-	query.kind = (int)(kind_of_argument(ctx) - name_kinds);
+	query.kind = is_removed_copy(ctx, query.name) ? KIND_SERVICE
+						      : (int)(kind_of_argument(ctx) - name_kinds);
 	return print_merged(ctx, &query);
 }
 
@@ -232,13 +261,6 @@ static int on_bytes(const void *bytes, size_t len, int is_note, void *data)
 	return fwrite(bytes, 1, len, stdout) != len || fflush(stdout) != 0;
 }
 
-static bool is_of_kind(const struct ctx *ctx, int kind)
-{
-	const char *path = ctx_format(ctx, "%s/%s", name_kinds[kind].directory, ctx->args.words[0]);
-
-	return ctx_probe(ctx, path, READ_OPTS(ctx)) == 0;
-}
-
 static int print_logs(struct ctx *ctx)
 {
 	struct logs_query query = take_query(ctx);
@@ -247,9 +269,13 @@ static int print_logs(struct ctx *ctx)
 	int rv;
 
 	query.kind = kind == BLX_RECORD_VM ? KIND_VM : KIND_SERVICE;
-	if (kind == BLX_RECORD_SERVICE && !is_of_kind(ctx, KIND_SERVICE) &&
-		is_of_kind(ctx, KIND_DEPLOYMENT)) {
+	if (kind == BLX_RECORD_SERVICE && !is_of_kind(ctx, KIND_SERVICE, query.name) &&
+		is_of_kind(ctx, KIND_DEPLOYMENT, query.name)) {
 		query.kind = KIND_DEPLOYMENT;
+		return print_merged(ctx, &query);
+	}
+	if (kind == BLX_RECORD_SERVICE && query.opts.node == NULL &&
+		is_removed_copy(ctx, query.name)) {
 		return print_merged(ctx, &query);
 	}
 	rv = TRY(

@@ -14,8 +14,7 @@
 #include <stdatomic.h>
 #include <sys/eventfd.h>
 
-#define READERS_MAX 12 /* without --follow; a node gives one user 16 channels */
-#define TICK_MS     20
+#define READERS_MAX 12   /* without --follow; a node gives one user 16 channels */
 #define HOLD_MS     300  /* a new entry waits for earlier ones of other nodes */
 #define SEARCH_MS   1000 /* between two searches for sources */
 #define LINGER_MS   5000 /* a source that is gone may still have last words */
@@ -58,6 +57,7 @@ struct merge {
 	const struct logs_query *query;
 	struct source *sources; /* owned */
 	atomic_bool lacked_memory;
+	int ended_fd; /* owned; readable after a thread has ended */
 
 	pthread_mutex_t lock; /* guards the rest */
 	struct line *lines;   /* owned; not printed yet */
@@ -125,10 +125,50 @@ static void lines_print(struct merge *merge, int64_t until_ms, size_t max)
 
 /* ---- entries -------------------------------------------------------------------- */
 
-/* Each line of a message has the whole mark, so that grep finds it. */
-static void entry_write(FILE *to, const struct source *source, const json_t *entry)
+/* Returns the number in a name such as app.2.service or app@2.service; NULL: it has none. */
+static const char *unit_number(const char *unit, size_t *ret_len)
 {
-	const char *name = status_text(source->found, "name");
+	const char *end = strrchr(unit, '.');
+	const char *number = end;
+
+	while (number != NULL && number > unit && number[-1] >= '0' && number[-1] <= '9') {
+		number--;
+	}
+	if (number == end || number == unit || strchr(".@", number[-1]) == NULL ||
+		strncmp(unit, "user@", strlen("user@")) == 0) {
+		return NULL;
+	}
+	*ret_len = (size_t)(end - number);
+	return number;
+}
+
+/* Finds the service or copy of the entry. A program cannot forge the first two fields. */
+static void entry_name(
+	const struct source *source, const json_t *entry, char ret_name[BLX_NAME_SIZE])
+{
+	static const char *const fields[] = {"_SYSTEMD_USER_UNIT", "_SYSTEMD_UNIT", "UNIT",
+		"OBJECT_SYSTEMD_UNIT", "OBJECT_SYSTEMD_USER_UNIT", "COREDUMP_UNIT"};
+	const json_t *found = source->found;
+	const char *number = NULL;
+	size_t len = 0;
+
+	for (size_t i = 0; number == NULL && i < COUNT(fields) && status_flag(found, "numbered");
+		i++) {
+		number = unit_number(blx__entry_field(entry, fields[i]), &len);
+	}
+	if (number != NULL) {
+		(void)snprintf(ret_name, BLX_NAME_SIZE, "%.52s.%.*s", status_text(found, "name"),
+			len < 9 ? (int)len : 9, number);
+	} else {
+		(void)snprintf(ret_name, BLX_NAME_SIZE, "%s",
+			status_text(found, status_has(found, "copy") ? "copy" : "name"));
+	}
+}
+
+/* Each line of a message has the whole mark, so that grep finds it. */
+static void entry_write(
+	FILE *to, const struct source *source, const char *name, const json_t *entry)
+{
 	const char *node = status_text(source->found, "node");
 	char if_long[sizeof LONG_LINE + 2 * (size_t)BLX_NAME_SIZE];
 	char message[MESSAGE_MAX];
@@ -157,6 +197,7 @@ static void entry_write(FILE *to, const struct source *source, const json_t *ent
 /* NULL: out of memory. */
 static char *entry_format(const struct source *source, json_t *entry)
 {
+	char name[BLX_NAME_SIZE];
 	char *text = NULL;
 	size_t len;
 	FILE *to = open_memstream(&text, &len);
@@ -165,15 +206,15 @@ static char *entry_format(const struct source *source, json_t *entry)
 	if (to == NULL) {
 		return NULL;
 	}
+	entry_name(source, entry, name);
 	if (source->merge->ctx->json) {
-		rv |= json_object_set_new(
-			entry, "name", json_string(status_text(source->found, "name")));
+		rv |= json_object_set_new(entry, "name", json_string(name));
 		rv |= json_object_set_new(
 			entry, "node", json_string(status_text(source->found, "node")));
 		rv |= json_dumpf(entry, to, JSON_COMPACT);
 		fprintf(to, "\n");
 	} else {
-		entry_write(to, source, entry);
+		entry_write(to, source, name, entry);
 	}
 	if (fclose(to) != 0 || rv != 0) {
 		free(text);
@@ -255,6 +296,7 @@ static void *source_run(void *data)
 		status_text(source->found, "name"), &source->opts, source->stop_fd, source_on_bytes,
 		source, &source->error);
 	atomic_store(&source->has_ended, true);
+	(void)eventfd_write(merge->ended_fd, 1);
 	return NULL;
 }
 
@@ -329,6 +371,18 @@ static int source_tell(struct source *source)
 	return fail(ctx, &source->error);
 }
 
+/* A copy goes on where the past of its node has ended. */
+static void source_inherit(struct source *source)
+{
+	for (const struct source *of = source->merge->sources; of != source; of = of->next) {
+		if (status_flag(of->found, "whole") &&
+			status_is(of->found, "node", status_text(source->found, "node"))) {
+			memcpy(source->series, of->series, sizeof source->series);
+			source->last = of->last;
+		}
+	}
+}
+
 /* Notes that a search has found these sources. New ones may have entries from from_ms on. */
 static void sources_add(struct merge *merge, const json_t *all, int64_t from_ms)
 {
@@ -341,7 +395,9 @@ static void sources_add(struct merge *merge, const json_t *all, int64_t from_ms)
 			at = &(*at)->next;
 		}
 		if (*at == NULL && (*at = malloc(sizeof **at)) != NULL) {
-			**at = (struct source){merge, .error = BLX_ERROR_INIT, .stop_fd = -1};
+			**at = (struct source){merge, .found = json_incref(found),
+				.error = BLX_ERROR_INIT, .stop_fd = -1};
+			source_inherit(*at);
 		}
 		if (*at == NULL) {
 			atomic_store(&merge->lacked_memory, true);
@@ -354,7 +410,9 @@ static void sources_add(struct merge *merge, const json_t *all, int64_t from_ms)
 		if ((*at)->found_ms == 0) {
 			(*at)->from_ms = from_ms;
 		}
-		(*at)->found_ms = status_flag(found, "former") ? 0 : ctx_now_ms();
+		(*at)->found_ms = status_flag(found, "former") || status_flag(found, "whole")
+					  ? 0
+					  : ctx_now_ms();
 	}
 }
 
@@ -370,9 +428,13 @@ static void sources_end(struct merge *merge)
 
 /* ---- merging -------------------------------------------------------------------- */
 
+/* The end of a thread also ends the pause. */
 static bool merge_goes_on(struct merge *merge, int pause_ms)
 {
-	(void)poll(&(struct pollfd){.fd = stopper_fd(), .events = POLLIN}, 1, pause_ms);
+	struct pollfd fds[] = {{stopper_fd(), POLLIN, 0}, {merge->ended_fd, POLLIN, 0}};
+
+	(void)poll(fds, COUNT(fds), pause_ms);
+	(void)eventfd_read(merge->ended_fd, &(eventfd_t){0});
 	return stopper_signal() == 0 && ferror(stdout) == 0 && !atomic_load(&merge->lacked_memory);
 }
 
@@ -393,7 +455,7 @@ static void merge_read_past(struct merge *merge)
 				readers++;
 			}
 		}
-	} while (readers > 0 && merge_goes_on(merge, TICK_MS));
+	} while (readers > 0 && merge_goes_on(merge, HOLD_MS));
 	sources_end(merge);
 }
 
@@ -423,7 +485,7 @@ static void merge_steer(struct merge *merge, int64_t searched_ms)
 
 static int merge_follow(struct merge *merge, int64_t searched_ms)
 {
-	int64_t tried_ms = searched_ms;
+	int64_t tried_ms = searched_ms - SEARCH_MS; /* whole sources have named no copy */
 
 	merge_steer(merge, searched_ms);
 	while (merge_goes_on(merge, HOLD_MS / 3)) {
@@ -473,6 +535,23 @@ static bool is_final(int code)
 	return code != 0 && !blx_err_is_temporary(code);
 }
 
+static bool merge_has_nothing(const struct merge *merge)
+{
+	bool has_only_former = (merge->query->opts.flags & BLX_LOGS_FOLLOW) == 0;
+
+	for (const struct source *source = merge->sources; source != NULL; source = source->next) {
+		int code = source->error.code;
+
+		if (status_flag(source->found, "whole") &&
+			(code == BLX_EPERM || code == BLX_ENOENT) &&
+			(!status_flag(source->found, "guess") || merge->arrived == 0)) {
+			return true;
+		}
+		has_only_former = has_only_former && status_flag(source->found, "former");
+	}
+	return has_only_former && merge->arrived == 0;
+}
+
 static int merge_run(struct merge *merge, const json_t *sources, blx_error *error)
 {
 	const blx_logs_opts *opts = &merge->query->opts;
@@ -481,6 +560,9 @@ static int merge_run(struct merge *merge, const json_t *sources, blx_error *erro
 
 	sources_add(merge, sources, begun_ms);
 	merge_read_past(merge);
+	if (merge_has_nothing(merge)) {
+		return LOGS_NOTHING;
+	}
 	if (merge_has_only(merge, is_no_helper) && merge->sources->error.code != 0) {
 		*error = merge->sources->error;
 		return LOGS_NO_HELPER;
@@ -509,9 +591,15 @@ static int merge_run(struct merge *merge, const json_t *sources, blx_error *erro
 
 int logs_merge(struct ctx *ctx, const struct logs_query *query, const json_t *sources)
 {
-	struct merge merge = {ctx_for_callback(ctx), query, .lock = PTHREAD_MUTEX_INITIALIZER};
-	int exit_code = merge_run(&merge, sources, ctx->error);
+	struct merge merge = {ctx_for_callback(ctx), query, .lock = PTHREAD_MUTEX_INITIALIZER,
+		.ended_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+	int exit_code;
 
+	if (merge.ended_fd < 0) {
+		return fail_with(ctx, BLX_EBUSY, "read the logs: %s", strerror(errno));
+	}
+	exit_code = merge_run(&merge, sources, ctx->error);
+	(void)close(merge.ended_fd);
 	while (merge.sources != NULL) {
 		struct source *source = merge.sources;
 

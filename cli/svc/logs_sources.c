@@ -3,8 +3,8 @@
 #include "cli.h"
 #include "logs.h"
 
-/* The record does not name a node that a service has left after its own failures. In a cluster of
- * at most this many nodes, all are asked. */
+/* No record names a node that a service has left after its own failures, or that has had a copy
+ * which is removed. In a cluster of at most this many nodes, all are asked. */
 #define GUESSES_MAX 8
 
 struct search {
@@ -19,12 +19,14 @@ struct search {
 	bool lacked_memory;
 };
 
+/* A mere guess is not worth the wait for a node that is silent. */
 static bool has_failed(const struct search *search, const char *node)
 {
 	blx_record *host = NULL;
 	bool failed = blx_record_get(search->ctx->client, BLX_RECORD_HOST, node, &search->read,
 			      &host, NULL) == 0 &&
-		      strcmp(blx_record_text(host, "health"), "Failed") == 0;
+		      (search->is_guess ? blx_record_integer(host, "health") != BLX_HEALTH_HEALTHY
+					: blx_record_integer(host, "health") == BLX_HEALTH_FAILED);
 
 	blx_record_free(host);
 	return failed;
@@ -133,23 +135,124 @@ static int add_vm(struct search *search, const char *name, blx_error *error)
 	return rv;
 }
 
-static int add_copies(struct search *search, const char *name, blx_error *error)
+/* ---- deployments ---------------------------------------------------------------- */
+
+bool logs_deployment_of(const char *name, char ret_deployment[BLX_NAME_SIZE])
+{
+	size_t len = strcspn(name, ".");
+	const char *number = name + len + (name[len] == '.');
+
+	(void)snprintf(ret_deployment, BLX_NAME_SIZE, "%.*s", (int)len, name);
+	return len > 0 && number[0] != '\0' && number[strspn(number, "0123456789")] == '\0';
+}
+
+static int read_deployment(
+	struct search *search, const char *name, json_t **ret_status, blx_error *error)
 {
 	char *text = NULL;
 	int rv = blx_deployment_status(search->ctx->client, name, &search->read, &text, error);
-	json_t *status = status_take(text);
 
-	search->lacked_memory |= rv == 0 && status == NULL;
+	*ret_status = status_take(text);
+	if (rv == 0) {
+		search->lacked_memory |= *ret_status == NULL;
+		search->is_vm = status_flag(json_object_get(*ret_status, "definition"), "vm");
+	}
+	return rv;
+}
+
+/* Adds the nodes on which a copy has failed a version: for that copy if it is wanted, or else for
+ * the source whole. NULL as wanted is any copy. */
+static void add_failures(
+	struct search *search, const json_t *status, const char *wanted, const char *whole)
+{
+	FOREACH_ITEM (version, json_object_get(status, "versions")) {
+		const char *copy = status_text(version, "failed_copy");
+
+		if (copy[0] != '\0' && (wanted == NULL || strcmp(wanted, copy) == 0)) {
+			add_source(search, whole != NULL ? whole : copy,
+				status_text(version, "failed_node"), true);
+		}
+	}
+}
+
+/* Says how an entry of a whole source tells its copy. */
+static void mark_whole(struct search *search, const json_t *status, json_t *source)
+{
+	const json_t *definition = json_object_get(status, "definition");
+	bool is_numbered = status_has_text(definition, "unit")
+				   ? strstr(status_text(definition, "unit"), "@.") != NULL
+				   : status_count(definition, "command") > 0;
+	int rv = json_object_update_new(
+		source, json_pack("{s:b, s:b}", "whole", true, "numbered", is_numbered));
+
+	FOREACH_ITEM (copy, is_numbered ? NULL : json_object_get(status, "copies")) {
+		if (status_is(copy, "node", status_text(source, "node"))) {
+			rv |= json_object_set(source, "copy", json_object_get(copy, "name"));
+		}
+	}
+	search->lacked_memory |= rv != 0;
+}
+
+static void add_wholes(struct search *search, const char *name, const json_t *status)
+{
 	FOREACH_ITEM (copy, json_object_get(status, "copies")) {
+		add_source(search, name, status_text(copy, "node"), false);
+	}
+	add_failures(search, status, NULL, name);
+	if (search->query->opts.node != NULL) {
+		add_source(search, name, search->query->opts.node, false);
+	} else {
+		add_guesses(search, name);
+	}
+	FOREACH_ITEM (source, search->sources) {
+		mark_whole(search, status, source);
+	}
+}
+
+static int add_copies(struct search *search, const char *name, blx_error *error)
+{
+	bool is_whole = search->with_former && !search->query->is_by_copy;
+	json_t *status;
+	int rv = read_deployment(search, name, &status, error);
+
+	if (rv == 0 && is_whole) {
+		add_wholes(search, name, status);
+	}
+	FOREACH_ITEM (copy, is_whole ? NULL : json_object_get(status, "copies")) {
 		rv = add_service(search, status_text(copy, "name"), error);
 		rv = rv == BLX_ENOENT ? 0 : rv; /* a rollout has just removed it */
 		if (rv != 0) {
 			break;
 		}
 	}
+	if (!is_whole) {
+		add_failures(search, status, NULL, NULL);
+	}
 	json_decref(status);
 	return rv;
 }
+
+/* A copy may have been removed, and a later copy may have its number on another node. */
+static int add_service_or_copy(struct search *search, const char *name, blx_error *error)
+{
+	int rv = add_service(search, name, error);
+	char deployment[BLX_NAME_SIZE];
+	json_t *status = NULL;
+
+	if ((rv == 0 || rv == BLX_ENOENT) && logs_deployment_of(name, deployment) &&
+		read_deployment(search, deployment, &status, NULL) == 0) {
+		add_failures(search, status, name, NULL);
+		if (rv == BLX_ENOENT) {
+			add_guesses(search, name);
+		}
+		*error = (blx_error)BLX_ERROR_INIT;
+		rv = 0;
+	}
+	json_decref(status);
+	return rv;
+}
+
+/* ---- all kinds ------------------------------------------------------------------ */
 
 static int add_runs(struct search *search, const char *name, blx_error *error)
 {
@@ -173,7 +276,7 @@ int logs_sources(const struct ctx *ctx, const struct logs_query *query, bool wit
 	json_t *sources, blx_error *error)
 {
 	static int (*const adders[])(struct search *, const char *, blx_error *) = {
-		[KIND_SERVICE] = add_service,
+		[KIND_SERVICE] = add_service_or_copy,
 		[KIND_VM] = add_vm,
 		[KIND_DEPLOYMENT] = add_copies,
 		[KIND_JOB] = add_runs};
@@ -181,7 +284,7 @@ int logs_sources(const struct ctx *ctx, const struct logs_query *query, bool wit
 		.read = {sizeof search.read, .timeout_ms = ctx->timeout_ms}, .sources = sources};
 	int rv;
 
-	if (with_former) {
+	if (with_former && query->kind != KIND_DEPLOYMENT) { /* a copy never moves */
 		read_migrated(&search);
 	}
 	rv = adders[query->kind](&search, query->name, error);

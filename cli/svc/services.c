@@ -2,6 +2,7 @@
 /* svc define, adopt, start, stop, restart, status, owner, can-run. */
 #include "cli.h"
 #include "svc/obstacles.h"
+#include "quote.h"
 #include "svc/data.h"
 #include "svc/unfenceable.h"
 #include "definition.h"
@@ -290,8 +291,8 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	static const struct status_column ownership[] = {{"manager", "{manager}"},
 		{"owner", "{owner}", .if_empty = "none"}, {"fencing token", "{epoch}"},
 		{"colocation", "{colocation}"}, {0}};
-	static const struct status_column reports[] = {{"unit state", "{seen}"},
-		{"reported by", "{seen_node}"}, {"migration", "{migration}"}, {0}};
+	static const struct status_column reports[] = {
+		{"unit state", "{seen}"}, {"reported by", "{seen_node}"}, {0}};
 	struct out_table table = {.columns = 2};
 
 	(void)blx_definition_check(service, ctx->args.words[0], ctx->error);
@@ -307,7 +308,10 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	out_table_add_field(&table, "parts", ctx_fill(ctx, root, "{parts:list}"));
 	out_table_add_field(&table, "without quorum", without_quorum_of(root));
 	out_table_add_field(&table, "maintenance", maintenance_of(root));
-	out_table_add_fields(&table, root, reports);
+	if (status_is(root, "state", record_state(root))) { /* otherwise the report is outdated */
+		out_table_add_fields(&table, root, reports);
+	}
+	out_table_add_field(&table, "migration", status_text(root, "migration"));
 	if (status_integer(root, "failures") != 0) {
 		out_table_add_field(&table, "failures", ctx_fill(ctx, root, "{failures}"));
 	}
@@ -341,6 +345,9 @@ VERB(svc_status, VERB_MEMBER)
 		(void)fflush(stdout); /* the note follows the table */
 		hint(ctx, "blixard: %s may still run on %s: its stop there is not confirmed",
 			ctx->args.words[0], ctx_fill(ctx, root, "{left:list}"));
+	}
+	if (!well) {
+		quote_failure(ctx, ctx->args.words[0]);
 	}
 	return stale_exit_code(&stale, rv, well);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* vm start, stop, restart, migrate, status and show. */
 #include "cli.h"
+#include "quote.h"
 
 /* The record is shown also if its node does not answer. */
 #define INSPECT_TIMEOUT_MS 2000
@@ -225,6 +226,9 @@ VERB(vm_status, VERB_CONNECTED)
 	rv = ctx->json ? out_json(ctx, json_incref(stale_add(ctx, &stale, vm)))
 		       : print_status(ctx, vm, &tie, &stale);
 	json_decref(vm);
+	if (!is_well) {
+		quote_failure(ctx, ctx->args.words[0]);
+	}
 	return stale_exit_code(&stale, rv, is_well);
 }
 

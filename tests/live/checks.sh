@@ -107,6 +107,14 @@ for trouble in "sick:has failed" "slow:not succeeded in time"; do
 	host_in 3 rm "/run/${trouble%:*}"
 	until_true 10 is job ready true
 done
+
+echo "-- the status quotes the output of a failed check, which stays out of the record"
+host_logs_socket 3
+printf '#!/bin/sh\nseq 100000\necho no such table >/dev/stderr\nexit 3\n' | host_in 3 tee /run/noisy >/dev/null
+host_in 3 sh -c 'chmod 755 /run/noisy; mv /run/noisy /run/probe'
+expect_soon 1 "blixard-check: no such table" b svc status job
+expect 1 "/run/probe has failed: exit status 3, as a temporary user" b svc status job -o json
+[[ $(b svc show job) != *"no such table"* ]] || fail "the record has the output of the check"
 b svc set job --check command=/bin/true,every=300ms,grace=100ms,restart-after=100ms
 expect_soon 1 "does not allow the command /bin/true" b svc status job
 b svc set job --reset check

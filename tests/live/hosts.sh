@@ -43,6 +43,19 @@ host_programs_socket() { # I
 	ln -sf ../blixard-programs.socket "$units/sockets.target.wants/"
 }
 
+# Starts the journal and the socket of "blixard-helper logs" on a host that is up. The helper has its
+# real units, but may be below /tmp or /home.
+host_logs_socket() { # I
+	local units=$dir/h$1/units from=$rig/../../../data
+	local helper=${BLIXARD_HELPER:-${BLIXARD%/cli/*}/daemons/helper/blixard-helper}
+	cp "$from/blixard-logs.socket" "$units/"
+	host_in "$1" id blixard &>/dev/null || sed -i /^SocketUser=/d "$units/blixard-logs.socket"
+	sed "s|^ExecStart=.*|BindReadOnlyPaths=$helper:/run/helper\nExecStart=/usr/bin/env /run/helper logs|" \
+		"$from/blixard-logs@.service" >"$units/blixard-logs@.service"
+	host_in "$1" systemctl start blixard-logs.socket systemd-journald.service
+	host_in "$1" systemd-tmpfiles --create --prefix=/run/log # as at boot: the group of the journal
+}
+
 host_unit() { # I ARGUMENT...: the member of the host, as a unit that is there at boot
 	local i=$1
 	shift

@@ -147,12 +147,7 @@ has_logged() { [[ $(host_in "$node" "$BLIXARD" --socket "$dir/h$node/sock" svc l
 until_true 20 has_logged
 
 echo "-- the same from any member, by the helper with its real units"
-data=$(dirname "$0")/../../data
 for i in 1 2 3; do
-	sed s/SocketUser=blixard/SocketUser=root/ "$data/blixard-logs.socket" >"$dir/h$i/units/blixard-logs.socket"
-	# The program may be below /tmp or /home.
-	sed "s|^ExecStart=.*|BindReadOnlyPaths=$BLIXARD_HELPER:/run/helper\nExecStart=/usr/bin/env /run/helper logs|" \
-		"$data/blixard-logs@.service" >"$dir/h$i/units/blixard-logs@.service"
 	printf '%s\n' "unit old.service" "unit mine.service" "unit talk.service" "unit chat*" "unit systemd-*" "user $uid" |
 		host_in $i tee /etc/blixard.units >/dev/null
 	printf '[Service]\nStandardOutput=journal\nExecStart=/bin/sh -c "echo said on n%s; exec sleep infinity"\n' $i \
@@ -161,9 +156,10 @@ for i in 1 2 3; do
 		"%i is up on n$i" >"$dir/h$i/units/chat@.service"
 	printf '[Service]\nStandardOutput=journal\nExecStart=/bin/sh -c "echo tried on n%s; %s"\n' $i \
 		"$([ $i = 1 ] && echo 'sleep 0.5; exit 1' || echo 'exec sleep infinity')" >"$dir/h$i/units/chatter.service"
+	printf '[Service]\nStandardOutput=journal\nType=notify\nExecStart=/bin/sh -c "echo %s; sleep 0.3; exit 3"\n' \
+		"%i lacks a setting" >"$dir/h$i/units/chatbad@.service"
 	host_in $i systemctl daemon-reload
-	host_in $i systemctl start blixard-logs.socket systemd-journald.service
-	host_in $i systemd-tmpfiles --create --prefix=/run/log # as at boot: the group of the journal
+	host_logs_socket $i
 done
 expect 0 "I am old" host_on 1 svc logs old
 expect 0 '"MESSAGE":"I am old"' host_on 3 svc logs old -o json
@@ -206,7 +202,16 @@ until_true 30 has_said 6
 kill "$follower"
 wait "$follower"
 [ -z "$(sort "$dir/chats.log" | grep "is up on" | uniq -d)" ] || fail "lines came twice: $(cat "$dir/chats.log")"
+
+echo "-- a failed rollout quotes its copy, whose logs outlast it"
+expect 1 "lacks a setting" host_on 1 deploy set chat --unit chatbad@.service --failures-max 1 --wait --timeout 60s
+failed=$(host_on 1 deploy history chat -o json | jq -er '.versions[].failed_copy // empty')
+[[ $(host_on 1 get /:deployments/chat) != *"lacks a setting"* ]] || fail "the record has a line of the logs"
 expect 0 "" host_on 1 deploy stop chat --wait --timeout 60s
+expect 0 "$failed n" chats
+expect 0 "sh: ${failed#chat.} lacks a setting" host_on 2 logs "$failed"
+[ "$(chats | grep -c "is up on")" -ge 6 ] || fail "the lines of replaced copies are missing: $(chats)"
+expect 4 "on no node" host_on 1 logs chat.99
 
 echo "-- also from the node where it has failed"
 expect 0 "" host_on 1 svc define chatter --failures-max 1 --stop-timeout 300ms
@@ -218,6 +223,7 @@ echo "-- followed from node to node, and over a restart of the node's member"
 # The helper of the next node takes longer to start than the service.
 sed -i 's|^ExecStart=|ExecStartPre=/bin/sleep 2\n&|' "$dir/h3/units/blixard-logs@.service"
 host_in 3 systemctl daemon-reload
+host_in 3 systemctl stop 'blixard-logs@*'
 expect 0 "" host_on 1 svc define talk --stop-timeout 300ms
 expect 0 "Running on n2" host_on 1 --timeout 20s svc start talk --node n2 --wait
 "$BLIXARD" --socket "$dir/h1/sock" svc logs talk --follow >"$dir/follow.log" 2>&1 &
@@ -229,7 +235,7 @@ until_true 20 grep "said on n3" "$dir/follow.log"
 expect 0 "talk n2 sh: said on n2" host_on 1 --timeout 30s logs talk
 host_in 3 systemctl restart blixard.service
 has_come_back() { grep -q "trying again" "$dir/follow.log" && helpers "$(number "$(field 1 talk node)")"; }
-helpers() { [ -n "$(host_in "$1" systemctl list-units --no-legend 'blixard-logs@*')" ]; }
+helpers() { [[ $(host_in "$1" systemctl status 'blixard-logs@*') == *"journalctl --quiet"* ]]; }
 until_true 20 has_come_back
 kill "$follower"
 wait "$follower"
