@@ -21,7 +21,7 @@ then host c reports no unit within 1 s
 # An inactive unit is not enough: a boot or a timer could start it until its gate is loaded.
 given the gate of web is not loaded on b
 given web is to run cpu 1
-then web says waits for b to gate the unit: its member has not confirmed within 3 s
+then web says waits for b to confirm that the unit does not run there within 3 s
 then web runs nowhere for 10 s
 when web is repaired on b
 then web runs on a within 2 s

@@ -134,7 +134,10 @@ static void refuse_field(struct reading *reading, json_t *shape, const struct no
 	}
 	if (is_own && reading->section->record == BLX_RECORD_SERVICE &&
 		is_field_of_service(key->text)) {
-		(void)snprintf(advice, sizeof advice, "a service has it, but a job does not");
+		(void)snprintf(advice, sizeof advice, "a service has it, but a job does not%s",
+			strcmp(key->text, "data") == 0
+				? "; to keep the job on the host of its files, give it \"on: NODE\""
+				: "");
 	} else if (meant != NULL) {
 		(void)snprintf(advice, sizeof advice, "did you mean \"%s\"?", meant);
 	} else if (is_own && is_field_of_record(reading->section->record, key->text)) {

@@ -74,7 +74,7 @@ struct line {
 	const char *pattern; /* NULL: the line has no rule */
 	const char *user;
 	const char *scope;
-	bool has_copy; /* the option, with either value */
+	unsigned given; /* a bit for each option that it has */
 	bool may_copy;
 	int owners;
 	struct blx__file_form form;          /* of a credential */
@@ -172,6 +172,21 @@ static bool line_take_owners(struct line *line, const char *value)
 	return false;
 }
 
+/* Returns whether the line has had this option, and notes that it has it now. */
+static bool line_has_given(struct line *line, const char *name)
+{
+	const char *const *options = kinds[line->kind].options;
+	unsigned before = line->given;
+
+	for (unsigned i = 0; options[i] != NULL; i++) {
+		if (strcmp(name, options[i]) == 0) {
+			line->given |= 1U << i;
+			return line->given == before;
+		}
+	}
+	return false;
+}
+
 static int line_take_option(
 	const blx_reader *reader, struct line *line, const char *word, blx_error *error)
 {
@@ -184,10 +199,12 @@ static int line_take_option(
 		return line_refuse(reader, line, word, NULL, error);
 	}
 	(void)snprintf(name, sizeof name, "%.*s", len < sizeof name ? (int)len : 31, word);
+	if (line_has_given(line, name)) {
+		return blx_reader_fail(reader, 0, "an option is given twice:", word, NULL, error);
+	}
 	if (strcmp(name, options[0]) == 0) {
 		/* Quotes count only around a whole word, so here they would match nothing. */
-		if (line->scope[0] != '\0' || !pattern_ok(BLX__ALLOW_UNIT, value) ||
-			strpbrk(value, "\"',") != NULL) {
+		if (!pattern_ok(BLX__ALLOW_UNIT, value) || strpbrk(value, "\"',") != NULL) {
 			return line_refuse(reader, line, word, NULL, error);
 		}
 		line->scope = value;
@@ -197,21 +214,15 @@ static int line_take_option(
 			return line_refuse(reader, line, word, NULL, error);
 		}
 	} else if (options[1] != NULL && strcmp(name, options[1]) == 0) {
-		if (line->user[0] != '\0') {
-			return blx_reader_fail(
-				reader, 0, "an option is given twice:", word, NULL, error);
-		}
 		if (line->may_copy || !names_ok(line->kind, value)) {
 			return line_refuse(reader, line, word, NULL, error);
 		}
 		line->user = value;
 	} else if (options[2] != NULL && strcmp(name, options[2]) == 0) {
 		line->may_copy = strcmp(value, "yes") == 0;
-		if (line->has_copy ||
-			(line->may_copy ? line->user[0] != '\0' : strcmp(value, "no") != 0)) {
+		if (line->may_copy ? line->user[0] != '\0' : strcmp(value, "no") != 0) {
 			return line_refuse(reader, line, word, NULL, error);
 		}
-		line->has_copy = true;
 	} else if (options[3] != NULL && strcmp(name, options[3]) == 0) {
 		if (!line_take_owners(line, value)) {
 			return line_refuse(reader, line, word, NULL, error);

@@ -74,9 +74,11 @@ function boardPanel({title, heads, rows, note: text}) {
 
 export async function overview(view) {
 	const [board, samples] = await Promise.all([view.get("board"), view.tryGet("samples")]);
-	const [problems, ...others] = board.panels.map(boardPanel);
-	const count = board.panels[0].rows.length;
+	const [problems] = board.panels;
+	const count = problems.rows.length;
+	const rank = panel => panel === problems && count > 0 ? 0 : panel.title === "Services" ? 1 : 2;
 
 	view.state = count > 0 ? `Problems: ${count}` : "No problem found";
-	return [note(board.summary), problems, graphs(samples), others];
+	return [[...board.panels].sort((a, b) => rank(a) - rank(b)).map(boardPanel), note(board.summary),
+		graphs(samples)];
 }

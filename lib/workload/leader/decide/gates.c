@@ -231,12 +231,17 @@ static bool explain_wait(
 			wait.node, others, wait.refusal);
 		return true;
 	}
+	if (wait.cause == NULL) { /* as at each first start on a busy host */
+		(void)snprintf(ret_why->text, sizeof ret_why->text,
+			"the first start waits for %s%s to confirm that the unit does not run "
+			"there",
+			wait.node, others);
+		return true;
+	}
 	(void)snprintf(ret_why->text, sizeof ret_why->text,
 		"the first start waits for %s%s to gate the unit: %s; \"%s start --force\" does "
 		"not wait",
-		wait.node, others,
-		wait.cause != NULL ? wait.cause : "its member has not confirmed that",
-		service->vm ? "vm" : "svc");
+		wait.node, others, wait.cause, service->vm ? "vm" : "svc");
 	return true;
 }
 

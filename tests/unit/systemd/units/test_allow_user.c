@@ -89,6 +89,8 @@ Test(allow_user, a_mistake_in_the_users_is_an_error, .fini = end)
 	}
 	cr_assert_eq(parse("command /a user=a user=a"), BLX_EINVAL);
 	cr_assert_not_null(strstr(told.message, "twice"), "%s", told.message);
+	cr_assert_eq(parse("command /a unit=a* user=a unit=a*"), BLX_EINVAL);
+	cr_assert_not_null(strstr(told.message, "twice"), "%s", told.message);
 }
 
 /* Returns the number of the line that hides the last one; 0: none. */
