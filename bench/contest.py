@@ -127,10 +127,12 @@ class Contest:
 
 
 @contextlib.contextmanager
-def contest(title: str, build: str, product: str) -> Iterator[Contest]:
-    """product: the arguments of rig.sh. Its own session lets the rig clean up after an interrupt."""
-    with subprocess.Popen([RIG, build, *product.split()], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                          text=True, start_new_session=True) as rig:
+def rig_session(title: str, words: list[str],
+                variables: dict[str, str]) -> Iterator[tuple[Callable[[str], str], str, str]]:
+    """Gives the function that asks the rig, its directory, and the prefix of its network namespaces. Its own
+    session lets the rig clean up after an interrupt."""
+    with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
+                          env={**os.environ, **variables}, start_new_session=True) as rig:
         def answer(what: str) -> str:
             assert rig.stdout is not None
             status, _, output = rig.stdout.readline().partition(" ")
@@ -142,6 +144,13 @@ def contest(title: str, build: str, product: str) -> Iterator[Contest]:
             print(command, file=rig.stdin, flush=True)
             return answer(command)
 
-        with Witness(*answer("the setup").split()) as witness:
-            ask("repair 1")
-            yield Contest(title, ask, witness)
+        folder, net = answer("the setup").split()
+        yield ask, folder, net
+
+
+@contextlib.contextmanager
+def contest(title: str, build: str, product: str) -> Iterator[Contest]:
+    """product: the arguments of rig.sh."""
+    with rig_session(title, [RIG, build, *product.split()], {}) as (ask, folder, net), Witness(folder, net) as witness:
+        ask("repair 1")
+        yield Contest(title, ask, witness)

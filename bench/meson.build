@@ -15,6 +15,7 @@ bench_place = executable('bench-place', files('place.c'), port_file,
   include_directories: inc_bench, dependencies: [dep_blixard])
 bench_size = executable('bench-size', files('size.c', 'reads.c'), port_file,
   include_directories: inc_bench, dependencies: [dep_blixard, dep_threads])
+bench_web = executable('bench-web', files('web.c'))
 bench_link = executable('bench-link', files('../tests/live/rig/link.c'))
 # A history of what members answered, for a checker; tests/live/record.sh runs it.
 blixard_bench = executable('blixard-bench', files('record.c'),

@@ -107,13 +107,5 @@ for i in 1 2 3; do host_disk "$i"; done
 . "$peers/$2.sh"
 pdu_up "$dir/shared/pdu" </dev/null >&2
 product_up </dev/null >&2
-echo "0 $dir $net"
-set +e
-while read -r line; do
-	asked_at=$SECONDS
-	output=$(
-		set -e
-		eval "$line" </dev/null
-	)
-	echo "$? ${output//$'\n'/ }"
-done
+# shellcheck source-path=SCRIPTDIR
+. "$peers/requests.sh"

@@ -16,6 +16,14 @@ after() { # SCRIPT [BOUNDING_SET]
 		'"$1; exec setpriv --bounding-set=${2:--sys_boot} $harmless"
 }
 expect 0 '' after true
+
+# Nomad may start only in a network namespace that leads nowhere. These have only a loopback device.
+routed() { unshare --net sh -ec "ip link set lo up; $1; exec ${harmless%/*}/isolated"; } # SCRIPT
+expect 0 '' routed 'ip address add 10.79.0.1/24 dev lo'
+expect 1 'the route "default' routed 'ip route add default dev lo'
+expect 1 'the route "default' routed 'ip route add default dev lo table 7'
+expect 1 'the route "192.0.2.0/24' routed 'ip route add 192.0.2.0/24 dev lo'
+
 expect 1 '/dev/watchdog0 exists' after 'touch /dev/watchdog0'
 expect 1 '/proc/sys/kernel/sysrq is writable' after 'mkdir /proc/sys/kernel; touch /proc/sys/kernel/sysrq'
 if [[ $(setpriv --dump) == *sys_boot* ]]; then
