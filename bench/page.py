@@ -99,6 +99,24 @@ SECTIONS = {
         "Needless restarts", "bench/run -r 1 -t 300000 -b 4 restarts",
         "The first cluster of the table [above](#beside-pacemaker-and-keepalived) runs without a fault, "
         "beside `-b` processes that only use the CPU.", "^(?!load average)"),
+    "nomad": Section(
+        "Beside Nomad", "bench/run -r 1 -t 10000 -s 300 nomad",
+        "Each product runs alone on three Debian hosts in namespaces, with real systemd and default settings. Nomad is "
+        "server and client on each host, with `raw_exec`, its own discovery and no TLS. libblixard has TLS. Both run "
+        "the same small web server, with an HTTP check every 5 s. In libblixard each process is an exclusive service, "
+        "and in Nomad all are one job. Nomad keeps no logs of 300 processes, which halves its memory.\n\n"
+        "CPU time and memory are those of the whole hosts, and the CPU time of a command includes its own. Nomad is "
+        "conda-forge's position-independent build, so HashiCorp's own may need less memory.", peer="Nomad"),
+    "nomad_faults": Section(
+        "Changes and faults beside Nomad", "bench/run -r 1 nomad_faults",
+        "The hosts are those [above](#beside-nomad), and all four sites run at once, but for their rollouts. A client "
+        "asks discovery four times a second, sends up to 25 requests a second, and repeats none. A rollout replaces a "
+        "third of the copies at a time. The faults hit the host of a single service, and a repair ends an outage "
+        "after 60 s. The client still reaches a host that a partition cuts off. Each event happens once.\n\n"
+        "- Tuned libblixard has `failover.time 3s`.\n"
+        "- Tuned Nomad has 1 s for the heartbeat, its grace, the restart and the shutdown delay, 3 s for the heartbeat "
+        "after an election, and `stop_on_client_after` 2 s for the single service.\n"
+        "- Both then check every second, and count a copy as healthy after 1 s."),
     "site": Section(
         "A small site", "scripts/demo-site BUILD rollout drain reboot crash hang migration power disk link",
         "[The example site](operate/site.md#a-small-site) runs on three Debian systems in namespaces, with default "
@@ -119,7 +137,8 @@ SECTIONS = {
         "rows. In a partition, the client on the isolated host keeps writing until the host lease expires.",
         head=("event", "outage", "first row on another host after"), line=r"(.*?) +([\d.]+ s) +([\d.]+ s)"),
 }
-PEERS = {"etcd": "etcd", "dqlite": "dqlite", "libraft": "bare libraft", "a plain table": "a table of SQLite"}
+PEERS = {"etcd": "etcd", "dqlite": "dqlite", "Nomad": "Nomad",
+         "libraft": "bare libraft", "a plain table": "a table of SQLite"}
 UNITS = {"us p50": "µs, median", "ms p50": "ms, median", "ms max": "ms, longest",
          "us CPU each, all members": "µs of CPU per put, all members",
          "MB written each, all members": "MB written per put, all members"}
@@ -231,7 +250,7 @@ def figures(section: Section, rows: list[Row]) -> Iterator[str]:
 
 
 def contest(rows: list[Row]) -> Iterator[str]:
-    """The section peers names its rows "CONTESTANT: FIGURE". Each contestant gets a column."""
+    """The rows are named "CONTESTANT: FIGURE". Each contestant gets a column."""
     marks = {"two addresses": " **A**", "two processes": " **P**"}
     events = {row["what"].split(": ")[1] for row in rows if row["unit"] in marks}
     lines: dict[str, dict[str, str]] = {}
@@ -277,7 +296,7 @@ def documents(root: pathlib.Path) -> dict[pathlib.Path, str]:
         if section.head:
             parts.append(table(list(section.head), runs[name]["table"]))
         else:
-            parts += contest(shown) if name == "peers" else figures(section, shown)
+            parts += contest(shown) if name in ("peers", "nomad_faults") else figures(section, shown)
 
     def filled(path: pathlib.Path, blocks: list[str]) -> str:
         before, begin, end, after = MARKED.split(path.read_text(encoding="utf-8"))
