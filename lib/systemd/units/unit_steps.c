@@ -2,6 +2,7 @@
 /* The steps of an operation on a unit. Each one is a query and its answer. */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "systemd/units/guard/limit.h"
 #include "systemd/units/unit_account.h"
 #include "systemd/units/unit_deferral.h"
 #include "systemd/units/unit_doing.h"
@@ -144,7 +145,7 @@ static int on_guard_state(sd_bus_message *m, void *data, sd_bus_error *error)
 	return 0;
 }
 
-/* Usually the guard runs already. */
+/* The guard may exist, although it was not known to. */
 static int on_guard(sd_bus_message *m, void *data, sd_bus_error *error)
 {
 	if (!sd_bus_message_is_method_error(m, BLX__SD_DEST ".UnitExists")) {
@@ -152,6 +153,36 @@ static int on_guard(sd_bus_message *m, void *data, sd_bus_error *error)
 	}
 	blx__doing_ask_state(data, BLX__GUARD_UNIT, on_guard_state);
 	return 0;
+}
+
+static int on_guard_found(sd_bus_message *m, void *data, sd_bus_error *error)
+{
+	struct blx__doing *doing = data;
+	sd_bus *bus = blx__bus_get(doing->manager->bus);
+
+	(void)error;
+	if (blx__answer_is_active(m)) {
+		blx__doing_next(doing);
+	} else if (bus == NULL) {
+		blx__doing_fail_by(doing, NULL, ENOTCONN);
+	} else {
+		blx__doing_send(doing, blx__unit_guard_message(doing->manager, bus), on_guard);
+	}
+	return 0;
+}
+
+/* A guard that has reported its floor usually still runs, and to ask for its state costs less than
+ * a start that systemd refuses. */
+static void guard_ensure(struct blx__doing *doing, sd_bus *bus)
+{
+	uint32_t floor_ms;
+
+	(void)blx__unit_limit_get(doing->manager, doing->call->unit, &floor_ms);
+	if (floor_ms != 0) {
+		blx__doing_ask_state(doing, BLX__GUARD_UNIT, on_guard_found);
+	} else {
+		blx__doing_send(doing, blx__unit_guard_message(doing->manager, bus), on_guard);
+	}
 }
 
 /* Refuses a unit that is only another name of this one, because two services must not share
@@ -391,7 +422,7 @@ static void step_guard(struct blx__doing *doing, sd_bus *bus)
 	} else if (setup->stays) {
 		blx__doing_next(doing);
 	} else if (blx__doing_list(doing)) {
-		blx__doing_send(doing, blx__unit_guard_message(doing->manager, bus), on_guard);
+		guard_ensure(doing, bus);
 	}
 }
 
