@@ -113,7 +113,7 @@ static const struct blx__field unit_row_fields[] = {
 	{BOOL(struct blx__unit_row, active)},
 	{TEXT(struct blx__unit_row, unfenceable)},
 	{TEXT(struct blx__unit_row, refusal)},
-	{TEXT(struct blx__unit_row, replaced)},
+	{TEXT(struct blx__unit_row, replaced), ADDED(BLX__FORMAT_REPLACED)},
 	{INTEGER(struct blx__unit_row, port, 0, UINT16_MAX)},
 	{TEXT(struct blx__unit_row, taker)},
 	{COUNTER(struct blx__unit_row, data_token)},
