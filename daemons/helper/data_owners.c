@@ -3,68 +3,113 @@
 
 #include "tree_survey.h"
 
-#include "core/base/data_path.h"
+#include "core/base/mem.h"
+#include "core/os/text_file.h"
 #include "systemd/units/allow_rules.h"
 
-#include <ctype.h>
-#include <pwd.h>
+#include <glob.h>
+#include <limits.h>
+#include <regex.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* The numbers of people's accounts: UID_MIN and UID_MAX of login.defs(5). */
-#define PERSON_MIN 1000
-#define PERSON_MAX 60000
+#define TEXT_MAX 65536
 
-#define REMEDY     "add owners=numbers, as for a container, or owners=names to its line \"data\""
+#define REMEDY   "add owners=numbers, as for a container, or owners=names to its line \"data\""
 
 /* ---- on the source ---------------------------------------------------------------- */
 
-/* Digits may follow, as in "db1". */
-static bool has_word(const char *text, const char *word)
+/* A line that is no comment, and no setting of a unit but a command. */
+#define COMMAND_LINE "^(Exec[A-Za-z]*=|[ \t]*[^A-Z#; \t]|[ \t]*[A-Z][A-Z_]*=)"
+
+/* A runtime of containers, or a number for a user or a group. */
+#define FIXED_NUMBER                                                                               \
+	"(^|[=/ \t])((podman|docker|nerdctl|systemd-nspawn)(-compose)?[ \t]|"                      \
+	"(--(user|userspec|(re?|e)?[ug]id)|gosu|su-exec)[= "                                       \
+	"\t]+[\"'#]*[1-9][0-9]*([^-_.a-z0-9]|$))"
+
+struct search {
+	regex_t command_line;
+	regex_t fixed_number;
+};
+
+/* Overwrites the ends of the lines. */
+static bool text_has_number(const struct search *search, char *text)
 {
-	for (const char *at = strstr(text, word); at != NULL; at = strstr(at + 1, word)) {
-		if ((at == text || !isalpha((unsigned char)at[-1])) &&
-			!isalpha((unsigned char)at[strlen(word)])) {
+	for (const char *line; (line = strsep(&text, "\n")) != NULL;) {
+		if (regexec(&search->command_line, line, 0, NULL, 0) == 0 &&
+			regexec(&search->fixed_number, line, 0, NULL, 0) == 0) {
 			return true;
 		}
 	}
 	return false;
 }
 
-static bool is_within(const char *path, const char *dir)
+/* Searches a file of a unit, and the script that it starts. */
+static bool file_has_number(const struct search *search, const char *path)
 {
-	return dir[0] != '\0' && blx__data_path_is_within(path, dir);
+	BLX__CLEANUP_FREE char *text = blx__file_read(path, 0, TEXT_MAX);
+	BLX__CLEANUP_FREE char *script = NULL;
+	const char *start = text != NULL ? strstr(text, "\nExecStart=/") : NULL;
+	char program[256];
+
+	if (start != NULL && sscanf(start, "\nExecStart=%255s", program) == 1) {
+		script = blx__file_read(program, 0, TEXT_MAX);
+	}
+	return text_has_number(search, text) || text_has_number(search, script);
 }
 
-/* A daemon that drops root by itself has no User=, but its package names or homes its account. */
-static bool is_account_of(const struct data *data, const char *name)
+/* Finds the files of the unit and of its template, with their drop-ins: systemd.unit(5). */
+static int find_unit_files(const struct data *data, glob_t *ret_files)
 {
-	const struct passwd *user = getpwnam(name);
-	const char *path = data->claim.path;
+	const char *unit = request_text(data->request, "unit");
+	const char *at = strchr(unit, '@');
+	const char *type = strrchr(unit, '.');
+	char pattern[PATH_MAX];
 
-	return has_word(request_text(data->request, "unit"), name) || has_word(path, name) ||
-	       (user != NULL && (is_within(path, user->pw_dir) || is_within(user->pw_dir, path)));
+	(void)snprintf(pattern, sizeof pattern, "{%s/systemd/system%s}/{%s,%.*s%s}{,.d/*.conf}",
+		data->etc,
+		strcmp(data->etc, "/etc") == 0 ? ",/run/systemd/{transient,system,generator},"
+						 "{/usr/local,/usr,}/lib/systemd/system"
+					       : "",
+		unit, (int)((at != NULL ? at + 1 : type) - unit), unit, type);
+	return glob(pattern, GLOB_BRACE | GLOB_NOESCAPE | GLOB_NOSORT, NULL, ret_files);
 }
 
-const char *owners_propose(const struct data *data, json_t *owners)
+static bool unit_has_number(const struct data *data)
+{
+	glob_t files = {.gl_pathc = 0};
+	struct search search;
+	bool has = false;
+
+	if (regcomp(&search.command_line, COMMAND_LINE, REG_EXTENDED | REG_NOSUB) != 0) {
+		return false;
+	}
+	if (regcomp(&search.fixed_number, FIXED_NUMBER, REG_EXTENDED | REG_NOSUB) == 0) {
+		size_t count = find_unit_files(data, &files) == 0 ? files.gl_pathc : 0;
+
+		for (size_t i = 0; !has && i < count; i++) {
+			has = file_has_number(&search, files.gl_pathv[i]);
+		}
+		globfree(&files);
+		regfree(&search.fixed_number);
+	}
+	regfree(&search.command_line);
+	return has;
+}
+
+const char *owners_propose(const struct data *data)
 {
 	const char *user = request_text(data->request, "user");
-	const char *key;
-	json_t *name;
 
 	if (data->owners != BLX__OWNERS_UNSAID) {
 		return data->owners == BLX__OWNERS_NAMES ? "names" : "numbers";
 	}
-	if (user != NULL && user[strspn(user, "0123456789")] != '\0' && strcmp(user, "root") != 0) {
-		return "account";
+	if (user != NULL && user[strspn(user, "0")] != '\0' && strcmp(user, "root") != 0) {
+		return user[strspn(user, "0123456789")] == '\0' ? "fixed" : "account";
 	}
-	json_object_foreach(owners, key, name)
-	{
-		if (json_string_length(name) > 0 && is_account_of(data, json_string_value(name))) {
-			return "account";
-		}
-	}
-	return "unknown";
+	return unit_has_number(data) ? "fixed" : "unknown";
 }
 
 /* ---- on the target ---------------------------------------------------------------- */
@@ -74,8 +119,10 @@ static bool is(const char *proposal, const char *word)
 	return proposal != NULL && strcmp(proposal, word) == 0;
 }
 
-/* Files of people, as on a file server, stay with their names. */
-static int refuse_renumbering(struct request *request, json_t *owners, json_t *numbers)
+/* Without evidence of a fixed number the names may be right, as for a daemon that drops root by
+ * itself, so the copy goes on. */
+static int check_renumbering(
+	const struct data *data, bool is_fixed, json_t *owners, json_t *numbers)
 {
 	const char *key;
 	json_t *number;
@@ -84,13 +131,22 @@ static int refuse_renumbering(struct request *request, json_t *owners, json_t *n
 	{
 		long long own = json_integer_value(number);
 		long long theirs = key[0] != '\0' ? strtoll(key + 1, NULL, 10) : own;
+		char text[256];
 
-		if (own != theirs && (theirs < PERSON_MIN || theirs > PERSON_MAX)) {
-			return request_fail(request, BLX_ECONFLICT,
-				"the %s %.32s is %lld on the source and %lld here; " REMEDY,
-				key[0] == 'u' ? "user" : "group",
-				json_string_value(json_object_get(owners, key)), theirs, own);
+		if (own == theirs) {
+			continue;
 		}
+		(void)snprintf(text, sizeof text,
+			"the %s %.32s is %lld on the source and %lld here; " REMEDY,
+			key[0] == 'u' ? "user" : "group",
+			json_string_value(json_object_get(owners, key)), theirs, own);
+		if (is_fixed) {
+			return request_fail(data->request, BLX_ECONFLICT, "%s", text);
+		}
+		make_printable(text);
+		(void)fprintf(
+			stderr, "the copy of %s renumbers files: %s\n", data->claim.path, text);
+		break;
 	}
 	return 0;
 }
@@ -109,8 +165,8 @@ int owners_decide(struct data *data, const char *proposal, json_t *owners, json_
 				    : "owners=numbers needs a newer release on the source");
 	}
 	rv = wants_numbers ? 0 : owners_resolve(data->request, owners, &numbers);
-	if (rv == 0 && !wants_names && is(proposal, "unknown")) {
-		rv = refuse_renumbering(data->request, owners, numbers);
+	if (rv == 0 && !wants_names && (is(proposal, "fixed") || is(proposal, "unknown"))) {
+		rv = check_renumbering(data, is(proposal, "fixed"), owners, numbers);
 	}
 	if (rv != 0) {
 		json_decref(numbers);

@@ -10,13 +10,14 @@
 
 #include "data.h"
 
-/* On the source. owners is that of tree_survey.h. Returns what to propose to the target: "names" or
- * "numbers" by the host's list, "account" if the service evidently has one, or "unknown". */
-const char *owners_propose(const struct data *data, json_t *owners);
+/* On the source. Returns what to propose to the target: "names" or "numbers" by the host's list,
+ * "account" if the unit runs as a named user, "fixed" if it runs a container or names a number, or
+ * "unknown". */
+const char *owners_propose(const struct data *data);
 
-/* On the target. proposal is NULL from a source of release 0.3. Sets *ret_numbers as
- * owners_resolve() does, or to NULL if the copy keeps the numbers. BLX_ECONFLICT: an operator must
- * choose. */
+/* On the target. proposal is NULL from a source of release 0.3, and owners is that of
+ * tree_survey.h. Sets *ret_numbers as owners_resolve() does, or to NULL if the copy keeps the
+ * numbers. BLX_ECONFLICT: an operator must choose. */
 int owners_decide(struct data *data, const char *proposal, json_t *owners, json_t **ret_numbers);
 
 #endif

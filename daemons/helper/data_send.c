@@ -97,7 +97,7 @@ static int tell(struct send *send, const char *step)
 static int begin(struct send *send)
 {
 	struct data_copy *copy = &send->copy;
-	const char *proposal = owners_propose(copy->data, send->survey.owners);
+	const char *proposal = owners_propose(copy->data);
 	struct stat probe;
 	int rv = hear(send);
 

@@ -235,13 +235,35 @@ class Content(Hosts):
         self.b.has_users({name: 897})
         os.chown(self.table, uid, 0)
 
-    def test_maps_the_account_of_the_service_by_name(self):
-        for name, user in ("db", "root"), ("shop", "shop"):
-            self.renumber(name)
+    def has_unit(self, name, text):
+        path = self.a.etc / "systemd" / "system" / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        return path
+
+    def test_maps_an_account_by_name_unless_the_unit_has_a_fixed_number(self):
+        self.renumber("shop")
+        self.has_unit("db.service", "[Unit]\nDescription=Not in docker yet\nAfter=docker.service\n"
+                                    "[Service]\n# podman run db\nExecStart=db --user 1shop --port 899\n")
+        for user in "root", "shop":
             self.a.claim["user"] = user
             self.listen()
             self.send()
             self.assertEqual((self.b.dir / "table").stat().st_uid, 897)
+
+    def test_does_not_renumber_the_files_of_a_container(self):
+        self.renumber("alice", 1000)
+        script = self.has_unit("run", "#!/bin/sh\ndocker compose up\n")
+        (self.a.etc / "blixard.units").write_text(f"data {self.a.dir} copy=yes\n")
+        self.a.claim["unit"] = "db@1.service"
+        for name, command in (("db@.service", "/usr/bin/podman run db"),
+                              ("db@1.service", "setpriv \\\n  --reuid=1000 db"),
+                              ("db@1.service.d/own.conf", f"\nExecStart={script}")):
+            with self.subTest(name):
+                path = self.has_unit(name, f"[Service]\nExecStart={command}\n")
+                self.listen()
+                self.fails(self.a.ask("send"), "alice is 1000 on the source and 897 here")
+                path.unlink()
 
     def test_renumbers_another_account_only_as_a_list_says(self):
         self.renumber("unrelated")
