@@ -6,6 +6,7 @@
 
 #include <dirent.h>
 #include <limits.h>
+#include <mntent.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -109,6 +110,33 @@ static bool find_volume(const char *root, const char *unit, char ret_volume[DM_N
 	return is_found;
 }
 
+/* With all parts down, a mounted volume shows that the group is the host's own. Its boot needs the
+ * autoactivation. */
+static bool group_is_in_use(const char *root, const char *volume)
+{
+	static const char prefix[] = "/dev/mapper/";
+	char other[DM_NAME_SIZE];
+	char line[2 * PATH_MAX];
+	struct mntent mount;
+	bool is_used = false;
+	FILE *mounts;
+
+	(void)snprintf(line, sizeof line, "%s/proc/self/mounts", root);
+	mounts = setmntent(line, "re");
+	while (mounts != NULL && !is_used &&
+		getmntent_r(mounts, &mount, line, sizeof line) != NULL) {
+		if (strncmp(mount.mnt_fsname, prefix, strlen(prefix)) == 0 &&
+			strlen(mount.mnt_fsname) < strlen(prefix) + sizeof other) {
+			split_name(mount.mnt_fsname + strlen(prefix), other);
+			is_used = strncmp(other, volume, strcspn(volume, "/") + 1) == 0;
+		}
+	}
+	if (mounts != NULL) {
+		(void)endmntent(mounts);
+	}
+	return is_used;
+}
+
 static bool is_of_type(const struct blx__part *part, const char *suffix)
 {
 	const char *dot = strrchr(part->name, '.');
@@ -134,7 +162,8 @@ bool blx__parts_have_active_volume(
 		if (is_of_type(part, ".service")) {
 			activator = part;
 		} else if (activator != NULL && is_of_type(part, ".mount") &&
-			   find_volume(root, part->name, volume)) {
+			   find_volume(root, part->name, volume) &&
+			   !group_is_in_use(root, volume)) {
 			int len = (int)strcspn(volume, "/");
 
 			len = len < 40 ? len : 40;

@@ -76,6 +76,15 @@ Test(parts_volume, the_owner_and_a_host_with_its_own_copy_may_have_it)
 	cr_assert_not(finds("/dev/vg-db/data"));
 }
 
+Test(parts_volume, the_group_of_the_host_s_own_file_systems_keeps_its_autoactivation)
+{
+	put("proc/self", "mounts", "/dev/mapper/vg-root / ext4 rw 0 0\n");
+	cr_assert(finds("/dev/vg-db/data"));
+	put("proc/self", "mounts",
+		"proc /proc proc rw 0 0\n/dev/mapper/vg--db-var /var ext4 rw 0 0\n");
+	cr_assert_not(finds("/dev/vg-db/data"));
+}
+
 Test(parts_volume, a_multipath_device_is_none)
 {
 	put("sys/block/dm-3/dm", "uuid", "mpath-abc\n");
