@@ -153,9 +153,9 @@ static void follow(struct blx__unit_filter *filter, const struct blx__tree *tree
 				 sizeof BLX__DEPLOYMENTS_DIR - 1);
 	bool is_new;
 
-	/* A service has up to two names, and rarely families of its own. The others are of removed
-	 * records. Its entries for data vary more. */
-	if (count < RECORDS_MIN || filter->names > 5 * count ||
+	/* A service has up to two names and its parts, and rarely families of its own. The others
+	 * are of removed records. Its entries for data vary more. */
+	if (count < RECORDS_MIN || filter->names > (4 + BLX__PARTS_MAX) * count ||
 		(filter->dirs != NULL &&
 			blx__data_index_count(filter->dirs) > 2 * (count + filter->dirs_built))) {
 		blx__unit_filter_finish(filter);

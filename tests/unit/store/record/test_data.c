@@ -125,6 +125,28 @@ Test(data, the_filter_of_units_knows_the_parts, .init = begin, .fini = end)
 	blx__tree_unref(before);
 }
 
+/* A filter that is built again has decoded all services, and has forgotten the claim. */
+Test(data, the_filter_outlasts_a_transaction_if_all_services_have_parts, .init = begin, .fini = end)
+{
+	struct blx__unit_filter filter = {.bits = NULL};
+	char path[64];
+	char text[160];
+
+	for (int i = 0; i < 300; i++) {
+		(void)snprintf(path, sizeof path, "/:services/s%d", i);
+		(void)snprintf(text, sizeof text,
+			"{'unit':'u%d.service','parts':['a%d.mount','b%d.mount','c%d.mount','d%d."
+			"mount']}",
+			i, i, i, i, i);
+		(void)tree_write(&tree, path, quoted(text), ++revision);
+	}
+	blx__unit_filter_begin(&filter, tree);
+	cr_assert_not(blx__unit_filter_claim(&filter, "other.mount"));
+	blx__unit_filter_begin(&filter, tree);
+	cr_assert(blx__unit_filter_services_may_have(&filter, "other.mount"));
+	blx__unit_filter_finish(&filter);
+}
+
 Test(data, an_older_cluster_gets_neither_the_fields_nor_the_reason)
 {
 	static const char *const records[] = {"{'reason':'NoData'}", "{'data':{'none':true}}",
