@@ -264,6 +264,10 @@ static int line_parse(blx_reader *reader, struct line *line, blx_error *error)
 		rv = line_take_option(reader, line, word, error);
 		rv = rv != 0 ? rv : blx_reader_word(reader, BLX_TEXT_WORD, &word, NULL, error);
 	}
+	if (rv == 0 && line->owners != BLX__OWNERS_UNSAID && !line->may_copy) {
+		return blx_reader_fail(reader, 0, "owners= needs copy=yes in the same line, for",
+			line->pattern, NULL, error);
+	}
 	return rv;
 }
 

@@ -115,7 +115,8 @@ Test(allow_rules, a_mistake_in_an_option_is_an_error, .fini = end)
 		"a* service=a", "env A unit=\"a*\"", "env A unit=a*,b*", "command /a user=a user=b",
 		"command /a copy=yes", "env A copy=yes", "data /a copy",
 		"data /a copy=", "data /a copy=ye", "data /a copy=no copy=yes",
-		"data /a owners=", "data /a owners=uids", "data /a owners=names owners=names",
+		"data /a copy=yes owners=", "data /a copy=yes owners=uids", "data /a owners=names",
+		"data /a copy=yes owners=names owners=names", "data /a drbd=r0 owners=numbers",
 		"data /a drbd=r0 copy=yes", "data /a copy=yes drbd=r0"};
 
 	for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
