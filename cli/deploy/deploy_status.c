@@ -94,7 +94,7 @@ static void print_status(const struct ctx *ctx, const json_t *status)
 		out_table_add_field(
 			&table, "address", address_of(ctx, json_object_get(status, "address")));
 	}
-	FOREACH_ITEM (skipped, json_object_get(status, "skipped")) {
+	FOREACH_ITEM (skipped, json_object_get(status, "skipped_nodes")) {
 		out_table_add_field(&table, "skipped", ctx_fill(ctx, skipped, "{node} {cause}"));
 	}
 	out_table_print(&table);

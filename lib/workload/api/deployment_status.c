@@ -421,7 +421,7 @@ static json_t *status_json(const struct status *status)
 		blx__deployment_waits[record->waits_for], "detail", record->detail, "failure",
 		failure, "definition", blx__deployment_definition(record, target), "copies",
 		status->copies, "versions", versions, "verdict",
-		blx__verdict_name(verdict_of(status)), "cause", cause_of(status), "skipped",
+		blx__verdict_name(verdict_of(status)), "cause", cause_of(status), "skipped_nodes",
 		blx__deployment_skipped(status->verdicts->client, status->verdicts->until_ns,
 			status->name, record, status->copies));
 	return blx__deployment_add_inputs(record, blx__vip_status_add(&status->vip, record, root));
