@@ -57,7 +57,7 @@ expect 0 "warning: n1: has port 8080 in use by shop" b svc define blog --on n1 -
 expect 0 "warning: ports: shop declares port 8080 too" b deploy define wide --copies 3 --manager driver:none --ports http=8080 -- v1
 b deploy stop wide >/dev/null
 expect 0 "warning: n1: has port 8080 in use by shop" b svc set blog --ports web=8080
-expect 0 "warning: ports: shop declares port 8080 too" b deploy set wide --ports web=8080
+expect 0 "warning: n1: has port 8080 in use by shop" b deploy set wide --ports web=8080
 expect 5 "has port 8080 in use by shop" b place why-not n1 --ports http=8080
 expect 1 "has port 8080 in use by shop" b svc can-run blog --node n1
 echo '{"services": {"wiki": {"copies": 3, "ports": {"http": 8080}}}}' >"$dir/wiki.json"

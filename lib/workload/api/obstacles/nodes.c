@@ -177,12 +177,14 @@ static void trial_node(struct trial *trial, size_t index)
 	uint64_t lasting = reasons & (blx__lasting_reasons(&trial->plan->request) | REASON(DATA));
 	uint64_t lacks = (trial->plan->request.cpu > 0 ? reasons & REASON(CPU) : 0) |
 			 (trial->plan->request.memory > 0 ? reasons & REASON(MEMORY) : 0);
+	uint64_t port = subject->lacks_ports ? 0 : reasons & REASON(PORT);
 
 	if (node->gone || is_elsewhere(trial, name, reasons)) {
 		return;
 	}
 	if (lasting != 0) {
-		trial_add(trial, &trial->excluded, index, "place", lasting);
+		trial_add(trial, &trial->excluded, index, "place",
+			lasting | (subject->is_kept ? 0 : lacks | port));
 		return;
 	}
 	subject->standings[index] = STANDING_ALLOWED;
@@ -199,8 +201,7 @@ static void trial_node(struct trial *trial, size_t index)
 		json_decref(list);
 	} else if ((lacks | (reasons & REASON(PORT))) != 0) {
 		subject->standings[index] |= STANDING_FULL;
-		trial_add(trial, &subject->of_capacity, index, "place",
-			lacks | (subject->lacks_ports ? 0 : reasons & REASON(PORT)));
+		trial_add(trial, &subject->of_capacity, index, "place", lacks | port);
 	}
 }
 
