@@ -561,7 +561,7 @@ def main():
         faults.append(f"verbs of which nothing was seen: {unseen}")
     failures()
     files = {path.stem for path in pathlib.Path(SCHEMAS).glob("*.json")}
-    files -= {"apply-file", "common", "error", "help"}
+    files -= {"apply-file", "common", "error", "help", "obstacles"}
     if files != set(TABLE):
         faults.append(f"schemas and verbs differ: {sorted(files ^ set(TABLE))}")
 
