@@ -9,7 +9,7 @@ foreach name : ['closed-stdio', 'fork-exit', 'fork-stay', 'uv-pool', 'few-descri
     'sqlite-default-vfs', 'sqlite-no-statistics', 'openssl-errors', 'openssl-exit', 'small-stacks',
     'decimal-comma', 'wide-point', 'dotless-i', 'chdir', 'raft-heap', 'sqlite-heap-limit',
     'sqlite-failing-extension', 'settings', 'drop-root', 'drop-root-idle', 'drop-root-early',
-    'drop-root-chown']
+    'drop-root-chown', 'drop-root-log']
   test('embedding-' + name, embedding_exe, args: [name], suite: 'embedding', timeout: 120)
 endforeach
 test('embedding-unload',

@@ -305,11 +305,26 @@ static void a_member_continues_as_the_user_that_has_its_files(void)
 
 	create_as_root(&node);
 	OK(nftw("d", give_away, 16, FTW_PHYS));
+	OK(chmod("d/member.json", 0400));
+	OK(close(creat("d/daemon.pid", 0644))); /* of root, like the next */
+	OK(mkdir("d/backups", 0700));
 	OK(setuid(NOBODY));
 	OK(blx_node_start(node, &last_error));
 	fill(node);
 	blx_node_free(node);
 	check_filled("d");
+}
+
+static void a_log_that_stays_with_root_is_named(void)
+{
+	blx_node *node;
+
+	create_as_root(&node);
+	OK(chown("d", NOBODY, NOBODY));
+	OK(setuid(NOBODY));
+	check_names_root(blx_node_start(node, &last_error), BLX_EPERM);
+	CHECK(strstr(last_error.message, "d/wal") != NULL);
+	blx_node_free(node);
 }
 
 const struct host_case process_cases[] = {
@@ -325,5 +340,6 @@ const struct host_case process_cases[] = {
 	{"drop-root-idle", an_idle_member_notices_the_drop_of_root},
 	{"drop-root-early", a_start_after_dropping_root_is_refused},
 	{"drop-root-chown", a_member_continues_as_the_user_that_has_its_files},
+	{"drop-root-log", a_log_that_stays_with_root_is_named},
 	{NULL, NULL},
 };

@@ -2,6 +2,7 @@
 #include "cluster/embed/root_drop.h"
 
 #include "cluster/member/impl.h"
+#include "cluster/snapshot/dir.h"
 #include "core/os/fd.h"
 
 #include <dirent.h>
@@ -57,6 +58,21 @@ static bool find_denied(char path[PATH_MAX], unsigned depth)
 	return is_found;
 }
 
+/* The files beside these directories are open already, or are replaced as a whole, or belong to the
+ * program. The member needs no right to write them. */
+static bool find_denied_data(const char *data_dir, char ret_path[PATH_MAX])
+{
+	static const char *const names[] = {"wal", "snapshots", BLX__SNAPSHOT_GROUPS_DIR};
+	bool is_found = is_denied(data_dir, R_OK | W_OK | X_OK);
+
+	(void)snprintf(ret_path, PATH_MAX, "%s", data_dir);
+	for (size_t i = 0; !is_found && i < sizeof names / sizeof names[0]; i++) {
+		(void)snprintf(ret_path, PATH_MAX, "%s/%s", data_dir, names[i]);
+		is_found = find_denied(ret_path, 1);
+	}
+	return is_found;
+}
+
 /* Reads the directory, which blocks, but only once in the life of a member. */
 static int drop_check(struct blx__root_drop *drop, blx_error *error)
 {
@@ -70,8 +86,7 @@ static int drop_check(struct blx__root_drop *drop, blx_error *error)
 		return 0;
 	}
 	atomic_store(&drop->is_root, false);
-	(void)snprintf(path, sizeof path, "%s", drop->node->data_dir);
-	if (!find_denied(path, 0)) {
+	if (!find_denied_data(drop->node->data_dir, path)) {
 		return 0;
 	}
 	return blx__error_set(error, BLX_EPERM,

@@ -2,7 +2,7 @@
 /*
  * Notices that the host program has dropped root since it created the member. The member's open
  * files would still work, so it would fail only at its next new file, perhaps days later. Instead
- * it stops at once, unless the new user can write all of its files.
+ * it stops at once, unless the new user can write its log and its snapshots.
  *
  * A program that can become root again is left alone: it may only be acting for one of its users.
  */
