@@ -117,9 +117,8 @@ static int opts_check(const char *pattern, const blx_watch_opts *opts, blx_error
 	}
 	if ((opts->flags & (BLX_WATCH_RESUME | BLX_WATCH_INITIAL)) == BLX_WATCH_RESUME) {
 		return blx__error_set(error, BLX_EINVAL,
-			"watch %.100s: BLX_WATCH_RESUME needs BLX_WATCH_INITIAL, or the watch "
-			"would "
-			"skip changes",
+			"watch %.100s: BLX_WATCH_RESUME needs BLX_WATCH_INITIAL, or it would skip "
+			"changes",
 			pattern);
 	}
 	if (opts->progress_ms != 0 &&
