@@ -17,6 +17,7 @@ struct host_case {
 };
 
 /* Each list ends with an empty case. */
+extern const struct host_case lease_cases[];
 extern const struct host_case library_cases[];
 extern const struct host_case process_cases[];
 extern const struct host_case setting_cases[];

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # The library in host programs with habits: docs/embed/library.md.
 embedding_exe = executable('test-embedding',
-  files('host.c', 'libraries.c', 'process.c', 'settings.c', 'threads.c', '../support/port.c'),
+  files('host.c', 'leases.c', 'libraries.c', 'process.c', 'settings.c', 'threads.c',
+    '../support/port.c'),
   include_directories: inc_tests,
   dependencies: [dep_blixard, dep_jansson, dep_openssl, dep_raft, dep_sqlite, dep_uv, dep_threads])
 foreach name : ['closed-stdio', 'fork-exit', 'fork-stay', 'uv-pool', 'few-descriptors', 'no-random',
@@ -9,7 +10,7 @@ foreach name : ['closed-stdio', 'fork-exit', 'fork-stay', 'uv-pool', 'few-descri
     'sqlite-default-vfs', 'sqlite-no-statistics', 'openssl-errors', 'openssl-exit', 'small-stacks',
     'decimal-comma', 'wide-point', 'dotless-i', 'chdir', 'raft-heap', 'sqlite-heap-limit',
     'sqlite-failing-extension', 'settings', 'drop-root', 'drop-root-idle', 'drop-root-early',
-    'drop-root-chown', 'drop-root-log']
+    'drop-root-chown', 'drop-root-log', 'blocked-loop', 'blocked-threadless', 'lease-races']
   test('embedding-' + name, embedding_exe, args: [name], suite: 'embedding', timeout: 120)
 endforeach
 test('embedding-unload',

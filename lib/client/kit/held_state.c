@@ -4,7 +4,8 @@
  * descriptor, and on_lost.
  *
  * The loop decides that a lease is lost. If the loop is blocked or has ended, an alarm decides that
- * instead, because the holder of a lock may work on another thread.
+ * instead, because the holder of a lock may work on another thread. A member without threads has no
+ * alarms, so its descriptor is a timer that each renewal sets again.
  */
 #include "client/kit/held.h"
 
@@ -14,10 +15,12 @@
 #include "core/os/uv_env.h"
 
 #include <sys/eventfd.h>
+#include <sys/timerfd.h>
 #include <unistd.h>
 
-/* After the whole process was paused, the loop gets this long to find out that the lease lives. */
-#define GRACE_MS 500
+/* An alarm that is late shows that the whole process was paused. The loop then gets as long again,
+ * but at most this time, to find out that the lease lives. */
+#define GRACE_MAX_NS (500 * BLX__NS_PER_MS)
 
 static bool lease_is_threadless(const blx_lease *lease)
 {
@@ -45,6 +48,24 @@ static uint32_t lease_take_revocation(blx_lease *lease, uint64_t *ret_id)
 	return ms;
 }
 
+static bool lease_has_timer(const blx_lease *lease)
+{
+	return lease->fd >= 0 && lease_is_threadless(lease);
+}
+
+static void lease_fd_update(blx_lease *lease)
+{
+	if (lease_has_timer(lease)) {
+		struct itimerspec when = {
+			.it_value = blx__deadline(
+				lease->was_lost || lease->until_ns == 0 ? 1 : lease->until_ns)};
+
+		(void)timerfd_settime(lease->fd, TFD_TIMER_ABSTIME, &when, NULL);
+	} else if (lease->fd >= 0 && lease->was_lost) {
+		(void)eventfd_write(lease->fd, 1);
+	}
+}
+
 static bool lease_lose(blx_lease *lease)
 {
 	if (!lease->is_held) {
@@ -52,9 +73,7 @@ static bool lease_lose(blx_lease *lease)
 	}
 	lease->is_held = false;
 	lease->was_lost = true;
-	if (lease->fd >= 0) {
-		(void)eventfd_write(lease->fd, 1);
-	}
+	lease_fd_update(lease);
 	if (lease->opts.on_lost != NULL && !lease->is_freed) {
 		blx__alarm_advance(lease->sequence.client, &lease->alarm, 0);
 	}
@@ -65,13 +84,15 @@ static bool lease_lose(blx_lease *lease)
 static void lease_check_overdue(blx_lease *lease)
 {
 	blx_client *client = lease->sequence.client;
+	uint64_t now = blx__client_now_ns();
+	uint64_t late_ns = now > lease->until_ns ? now - lease->until_ns : 0;
 
 	if (lease_alive_ms(lease) > 0) {
 		blx__alarm_advance(client, &lease->alarm, lease->until_ns);
 	} else if (!lease->has_ended && lease->overdue_ns != lease->until_ns) {
 		lease->overdue_ns = lease->until_ns;
-		blx__alarm_advance(
-			client, &lease->alarm, blx__client_now_ns() + GRACE_MS * BLX__NS_PER_MS);
+		blx__alarm_advance(client, &lease->alarm,
+			now + (late_ns < GRACE_MAX_NS ? late_ns : GRACE_MAX_NS));
 	} else {
 		(void)lease_lose(lease);
 		blx__op_cancel(&lease->sequence.op);
@@ -168,8 +189,11 @@ void blx__lease_set_granted(blx_lease *lease, uint64_t id, uint64_t until_ns)
 void blx__lease_set_renewed(blx_lease *lease, uint64_t until_ns)
 {
 	(void)pthread_mutex_lock(&lease->lock);
-	if (lease->until_ns != 0) { /* otherwise its revocation has begun */
+	if (lease_has_timer(lease) && lease_alive_ms(lease) == 0) {
+		(void)lease_lose(lease);   /* the descriptor has told that already */
+	} else if (lease->until_ns != 0) { /* otherwise its revocation has begun */
 		lease->until_ns = until_ns;
+		lease_fd_update(lease);
 	}
 	(void)pthread_mutex_unlock(&lease->lock);
 }
@@ -191,15 +215,15 @@ bool blx__lease_set_lost(blx_lease *lease)
 	return was_held;
 }
 
-/* The lease of a member that has stopped is still valid for a while. But only an alarm could say
- * when that time is over. */
+/* The lease of a member that has stopped is still valid for a while. But no loop could call
+ * on_change when that time is over. */
 bool blx__lease_set_ended(blx_lease *lease)
 {
 	bool is_freed;
 
 	(void)pthread_mutex_lock(&lease->lock);
 	lease->has_ended = true;
-	if (lease->opts.on_change != NULL || lease_is_threadless(lease)) {
+	if (lease->opts.on_change != NULL) {
 		(void)lease_lose(lease);
 	}
 	is_freed = lease->is_freed;
@@ -301,7 +325,11 @@ int blx_lease_fd(blx_lease *lease)
 	if (lease->fd < 0) {
 		BLX__RESERVE_STDIO;
 
-		lease->fd = blx__fd_raise(eventfd(lease->was_lost, EFD_NONBLOCK | EFD_CLOEXEC));
+		lease->fd = blx__fd_raise(
+			lease_is_threadless(lease)
+				? timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC)
+				: eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
+		lease_fd_update(lease);
 	}
 	fd = lease->fd;
 	(void)pthread_mutex_unlock(&lease->lock);
