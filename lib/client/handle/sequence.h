@@ -11,6 +11,7 @@
 
 #include "client/handle/client.h"
 #include "client/handle/op.h"
+#include "client/handle/retry.h"
 
 struct blx__sequence;
 typedef void (*blx__sequence_fn)(struct blx__sequence *sequence);
@@ -85,18 +86,5 @@ void blx__sequence_answer(struct blx__sequence *sequence);
 
 /* No step may be in flight. error NULL: success. May free the sequence. */
 void blx__sequence_end(struct blx__sequence *sequence, const blx_error *error);
-
-/* ---- for retries ---- */
-
-/* ANY THREAD. Calls cb on the loop thread after that time, or earlier with BLX_ECANCELED. */
-int blx__client_pause(blx_client *client, uint32_t ms, blx__client_cb cb, void *data,
-	blx_op **ret_op, blx_error *error);
-
-/* Returns whether the handle has refused a write that it will soon accept: too many were in flight,
- * or their session was too old. */
-bool blx__write_was_deferred(const blx_error *error);
-
-/* Like blx_err_is_temporary(). But a member in this process that has stopped does not return. */
-bool blx__client_may_recover(const blx_client *client, int code);
 
 #endif

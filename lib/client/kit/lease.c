@@ -7,7 +7,7 @@
 
 #include "client/kit/lease.h"
 #include "client/api/txn.h"
-#include "client/handle/sequence.h"
+#include "client/handle/retry.h"
 #include "client/kit/deadline.h"
 #include "core/base/codec.h"
 #include "core/base/error.h"
