@@ -487,7 +487,7 @@ void blx__agent_report_units(struct blx__agent *agent, const struct blx__tree *t
 		!read_stored(&agent->report, blx__tree_get(tree, key.bytes, key.len))) {
 		return;
 	}
-	if (report == NULL) { /* it is so big that some allocators map it anew each time */
+	if (report == NULL) { /* it is so big that some allocators map it again each time */
 		report = agent->report.draft = blx__malloc(sizeof *report);
 	}
 	if (report == NULL) {
