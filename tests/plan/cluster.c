@@ -45,6 +45,7 @@ static void set(struct unit *unit, int active)
 {
 	unit->status.active = active;
 	unit->status.sub[0] = '\0';
+	unit->status.result[0] = '\0';
 	unit->status.cause[0] = '\0';
 	unit->is_foreign = false;
 	unit->changed = true;
@@ -329,7 +330,7 @@ static void tell(const struct unit *unit)
 		(status.active == BLX_UNIT_INACTIVE || status.active == BLX_UNIT_HAS_FAILED)) {
 		status.active = BLX_UNIT_DEACTIVATING;
 	}
-	status.ended = status.active == BLX_UNIT_HAS_FAILED;
+	status.ended = status.active == BLX_UNIT_HAS_FAILED && status.result[0] == '\0';
 	unit->watch->run.replaced[0] = '\0';
 	if (status.active == BLX_UNIT_ACTIVE && status.main_pid != 0 &&
 		status.main_pid == unit->replaced_pid) {

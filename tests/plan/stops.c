@@ -48,6 +48,15 @@ void stop_by_hand(char **args)
 	unit->changed = true;
 }
 
+void fail_with_result(char **args)
+{
+	struct unit *unit = unit_named(args[0], args[2]);
+
+	unit->status.active = BLX_UNIT_HAS_FAILED;
+	(void)snprintf(unit->status.result, sizeof unit->status.result, "%s", args[1]);
+	unit->changed = true;
+}
+
 void upgrade_replace(char **args)
 {
 	struct unit *unit = unit_named(args[0], args[1]);

@@ -11,6 +11,7 @@ void upgrade_end(char **args);
 
 /* The first argument is a service, and the last one a host. */
 void stop_by_hand(char **args);
+void fail_with_result(char **args); /* systemd ends the unit, with the second argument */
 void upgrade_replace(char **args);
 bool stop_precedes(char **args);
 bool stop_precedes_nothing(char **args);

@@ -52,3 +52,15 @@ when db is stopped by hand on a
 then db says package upgrade within 1 s
 when a client sets restart of db to 2
 then db runs on a within 2 s
+
+# Nor is an end by the kernel or by systemd a stop by a package. A stop that takes too long is one.
+given big runs on a
+given stuck runs on a
+given slow runs on a
+when big is ended with the result oom-kill on a
+when stuck is ended with the result watchdog on a
+when slow is ended with the result timeout on a
+then big was started 2 times within 3 s
+then big has failed 1 times
+then stuck was started 2 times within 3 s
+then slow says package upgrade within 1 s

@@ -299,10 +299,18 @@ static void note_end(struct blx__lifecycle *state, const struct blx__lifecycle_e
 	state->crashed = state->crashed && state->end != BLX__END_LEASE_LOST;
 }
 
-/* systemd unloads a disabled unit after a clean end, and with it the evidence of a stop. */
+/* systemd unloads a disabled unit after a clean end, and with it the evidence of a stop. A unit
+ * that systemd or the kernel has ended has not "ended", but no stop gives it one of these results.
+ */
 static bool has_crashed(const blx_unit_status *status)
 {
-	return status->active == BLX_UNIT_HAS_FAILED && status->ended;
+	static const char *const results[] = {"oom-kill", "watchdog", "start-limit-hit"};
+	bool has = status->ended;
+
+	for (size_t i = 0; !has && i < sizeof results / sizeof results[0]; i++) {
+		has = strcmp(status->result, results[i]) == 0;
+	}
+	return has && status->active == BLX_UNIT_HAS_FAILED;
 }
 
 /* No package knows a command line. Only a member that has restarted takes the upgrade from the
@@ -315,7 +323,7 @@ static bool has_upgrade_stopped(const struct blx__lifecycle *state,
 	}
 	return state->ran ? is_just_stopped
 			  : state->set_up == 0 && state->start.verb == 0 &&
-				    wish->seen == BLX_SERVICE_STOPPED &&
+				    state->failed.code == 0 && wish->seen == BLX_SERVICE_STOPPED &&
 				    wish->cause_sum == blx__agent_cause_sum(BLX__AGENT_UPGRADING);
 }
 
