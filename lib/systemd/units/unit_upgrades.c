@@ -19,6 +19,9 @@
 #define SEARCH_MAX_MS 300000
 #define SEARCH_SHARE  200
 
+/* The units of one work. The gates of starts are written by the same thread. */
+#define SEARCH_BATCH 8
+
 struct searched {
 	uint32_t pid;
 	char replaced[BLX__REPLACED_SIZE];
@@ -32,6 +35,8 @@ struct blx__unit_upgrades {
 	struct blx__work work;
 	struct searched *search; /* owned; the worker's, with count. NULL: none is in flight */
 	size_t count;
+	size_t done_count;  /* the worker's too, like the next */
+	char *mounts;       /* owned, for free() */
 	uint64_t search_ms; /* when the last one began */
 	bool is_closed;
 };
@@ -84,15 +89,19 @@ static void search_add(struct blx__watched *watched, void *data)
 
 static void search_run(struct blx__work *work)
 {
-	const struct blx__unit_upgrades *upgrades = work->data;
-	char *mounts = blx__presence_read_mounts();
+	struct blx__unit_upgrades *upgrades = work->data;
 
-	qsort(upgrades->search, upgrades->count, sizeof *upgrades->search, searched_compare);
-	for (size_t i = 0; mounts != NULL && i < upgrades->count; i++) {
-		blx__unit_find_replaced(
-			upgrades->search[i].pid, mounts, upgrades->search[i].replaced);
+	if (upgrades->done_count == 0) {
+		upgrades->mounts = blx__presence_read_mounts();
 	}
-	free(mounts);
+	for (size_t i = 0; i < SEARCH_BATCH && upgrades->done_count < upgrades->count; i++) {
+		struct searched *searched = &upgrades->search[upgrades->done_count++];
+
+		if (upgrades->mounts != NULL) {
+			blx__unit_find_replaced(
+				searched->pid, upgrades->mounts, searched->replaced);
+		}
+	}
 }
 
 static void search_take(struct blx__watched *watched, void *data)
@@ -114,6 +123,10 @@ static void search_done(struct blx__work *work)
 	struct blx__unit_bus *bus = upgrades->bus;
 	uint64_t pause_ms = SEARCH_SHARE * (blx__mono_ms(bus->env) - upgrades->search_ms);
 
+	if (!upgrades->is_closed && upgrades->done_count < upgrades->count) {
+		blx__env_submit(bus->env, BLX__QUEUE_HOST, work);
+		return;
+	}
 	if (!upgrades->is_closed && blx__dpkg_is_working(&upgrades->dpkg, BLX__DPKG_DIR)) {
 		upgrades_poll_in(upgrades, DPKG_MS);
 	} else if (!upgrades->is_closed) {
@@ -123,6 +136,8 @@ static void search_done(struct blx__work *work)
 	}
 	blx__free(upgrades->search);
 	upgrades->search = NULL;
+	free(upgrades->mounts);
+	upgrades->mounts = NULL;
 	if (upgrades->is_closed) {
 		blx__free(upgrades);
 	}
@@ -147,6 +162,8 @@ static void search_begin(struct blx__unit_upgrades *upgrades)
 	}
 	upgrades->count = 0;
 	watched_each(bus, search_add, upgrades);
+	qsort(upgrades->search, upgrades->count, sizeof *upgrades->search, searched_compare);
+	upgrades->done_count = 0;
 	upgrades->search_ms = blx__mono_ms(bus->env);
 	bus->leaving++;
 	blx__env_submit(bus->env, BLX__QUEUE_HOST, &upgrades->work);
@@ -212,6 +229,9 @@ void blx__watched_note_run(struct blx__watched *watched, const blx_unit_status *
 	if (pid != watched->run_pid) {
 		watched->run_pid = pid;
 		memset(watched->run.replaced, 0, sizeof watched->run.replaced);
+	}
+	/* Only the first run begins the searches, or frequent starts would shorten their pause. */
+	if (pid != 0 && upgrades->due_ms == 0 && upgrades->search == NULL) {
 		upgrades_poll_in(upgrades, SEARCH_MS);
 	}
 }
