@@ -201,6 +201,9 @@ static int op_list_rules(struct blx__units *units, struct blx__list_rules *ret_r
 
 static bool op_prepare_stop(struct blx__units *units, struct blx__unit_call *call)
 {
+	if (((struct host *)units)->has_old_agentd) {
+		return false;
+	}
 	op_call(units, call);
 	return true;
 }

@@ -85,6 +85,7 @@ struct host {
 	bool is_outdated; /* its member takes its replica for that */
 	bool lacks_carrier;
 	bool lacks_link;
+	bool has_old_agentd; /* which cannot prepare a stop */
 	bool is_upgrading;
 	uint64_t holder; /* of its last hold */
 	unsigned list_changes;

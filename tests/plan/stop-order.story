@@ -35,3 +35,12 @@ when a client sets constraints of far to [{"kind":"node","values":["b"]}]
 when an operator drains b
 then db runs on a within 10 s
 then far runs on b
+
+# An old blixard-agentd takes no order, but its successor gets it.
+when an operator undrains b
+when the agentd of a is old
+given base runs on a
+given top runs on a after ["base"]
+then top stops before nothing on a for 5 s
+when the agentd of a is new
+then top stops before base on a within 31 s

@@ -40,6 +40,11 @@ void upgrade_end(char **args)
 	set_upgrading(known_host(args[0]), false);
 }
 
+void agentd_set_age(char **args)
+{
+	known_host(args[0])->has_old_agentd = strcmp(args[1], "old") == 0;
+}
+
 void stop_by_hand(char **args)
 {
 	struct unit *unit = unit_named(args[0], args[1]);

@@ -8,6 +8,7 @@
 /* The first argument is a host. */
 void upgrade_begin(char **args);
 void upgrade_end(char **args);
+void agentd_set_age(char **args); /* then "old" or "new" */
 
 /* The first argument is a service, and the last one a host. */
 void stop_by_hand(char **args);

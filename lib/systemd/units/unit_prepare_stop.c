@@ -68,6 +68,12 @@ uint32_t blx__unit_raised_timeout_ms(const struct blx__unit_manager *manager, co
 		       : 0;
 }
 
+bool blx__unit_raised_timeout_clear(const struct blx__unit_manager *manager, const char *unit)
+{
+	return blx__unit_raised_timeout_ms(manager, unit) != 0 &&
+	       blx__unit_runtime_drop_in_put(manager, unit, DROP_IN, NULL, NULL) == 0;
+}
+
 /* A unit that systemd had unloaded needs no reload. */
 static void timeout_on_read(struct blx__unit_read *read, const blx_unit_status *status)
 {

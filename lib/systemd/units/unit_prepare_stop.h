@@ -19,6 +19,10 @@
 /* Returns the timeout in that drop-in. 0: the unit has none. */
 uint32_t blx__unit_raised_timeout_ms(const struct blx__unit_manager *manager, const char *unit);
 
+/* Removes the drop-in, and returns whether it existed. It is for one run, whose end the member
+ * may have missed. */
+bool blx__unit_raised_timeout_clear(const struct blx__unit_manager *manager, const char *unit);
+
 /* In unit_setup.c. later ends with NULL. NULL: out of memory. */
 sd_bus_message *blx__unit_order_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const char *name, const char *unit, const char *const *later);

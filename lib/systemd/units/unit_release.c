@@ -8,6 +8,7 @@
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_gate_files.h"
 #include "systemd/units/unit_inputs.h"
+#include "systemd/units/unit_prepare_stop.h"
 
 static void go_on(struct blx__doing *doing)
 {
@@ -97,6 +98,7 @@ static int note(const struct blx__doing *doing, blx_error *error)
 	} else {
 		blx__unit_shared_clear(manager, unit);
 		blx__unit_inputs_remove(manager, unit);
+		(void)blx__unit_raised_timeout_clear(manager, unit);
 		rv = blx__unit_inputs_drop_in(manager, unit, NULL, "", &(uint32_t){0}, error);
 	}
 	rv = rv != 0 ? rv : blx__stay_set(manager->owner->run_dir, manager->name, unit, 0, error);

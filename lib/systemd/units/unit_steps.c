@@ -8,6 +8,7 @@
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_inputs.h"
 #include "systemd/units/unit_note.h"
+#include "systemd/units/unit_prepare_stop.h"
 #include "systemd/units/unit_update.h"
 
 #include <errno.h>
@@ -198,6 +199,11 @@ static void on_cleared(struct blx__unit_clear *clear, const blx_unit_status *sta
 		return;
 	}
 	doing->is_just_cleared = status != NULL;
+	if (status != NULL && doing->call->verb == BLX_UNIT_START &&
+		(status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED) &&
+		blx__unit_raised_timeout_clear(doing->manager, doing->call->unit)) {
+		doing->is_just_cleared = false; /* the read has the timeout of the last run */
+	}
 	blx__doing_next(doing);
 	doing->is_just_cleared = false;
 }

@@ -75,6 +75,17 @@ raised() {
 	! says 'longer to stop' host_on 3 doctor || fail "$(host_on 3 doctor)"
 	svc restart slow --wait >/dev/null
 	logged slow has stopped || fail "the installed unit was killed"
+
+	echo "-- it does not outlast its run, also if the member misses the end"
+	svc set slow --stop-timeout 2m >/dev/null
+	until_true 30 says 2min host_in 1 systemctl show -P TimeoutStopUSec slow.service
+	host_in 1 sh -c 'systemctl stop blixard; systemctl kill -s KILL slow.service'
+	svc stop slow >/dev/null
+	host_in 1 systemctl start blixard
+	svc stop slow --wait >/dev/null
+	svc set slow --stop-timeout 3m >/dev/null
+	svc start slow --wait >/dev/null
+	expect 0 3min host_in 1 systemctl show -P TimeoutStopUSec slow.service
 	svc stop slow >/dev/null
 
 	host_on 3 --timeout 120s deploy define queue --copies 1 --on n1 --healthy-for 1s --stop-timeout 2s --wait \

@@ -23,6 +23,7 @@ struct planned {
 	struct blx__table_link by_unit;
 	struct blx__agent *agent; /* borrowed */
 	bool is_wanted;           /* in this pass */
+	bool is_overtaken;        /* another plan was wanted during the call in flight */
 	uint32_t told;            /* the digest of what the manager has; 0: unknown */
 	uint32_t calling;         /* that of the call in flight; 0: none */
 	uint32_t tried_ms;        /* the timeout in the last call that has ended */
@@ -124,7 +125,8 @@ static void planned_on_done(struct blx__unit_call *call, const blx_error *error)
 			agent->ops->mono_ns(agent->data) +
 			blx__backoff_next(&planned->retry_ms, RETRY_MAX_MS) * BLX__NS_PER_MS;
 	}
-	planned->told = is_final ? planned->calling : 0;
+	planned->told = is_final && !planned->is_overtaken ? planned->calling : 0;
+	planned->is_overtaken = false;
 	planned->tried_ms = planned->setup.stop_timeout_ms;
 	planned->calling = 0;
 	blx__free((void *)planned->argv);
@@ -139,6 +141,9 @@ static void planned_follow(struct planned *planned, const struct blx__stop_plan 
 	struct blx__agent *agent = planned->agent;
 	uint32_t digest = plan_digest(plan);
 
+	if (planned->calling != 0 && planned->calling != digest) {
+		planned->is_overtaken = true; /* a new run takes the timeout away */
+	}
 	if (planned->calling != 0 || planned->told == digest || agent->shuts_down ||
 		agent->ops->mono_ns(agent->data) < planned->due_ns ||
 		(planned->argv = plan_copy_units(plan)) == NULL) {
@@ -159,6 +164,11 @@ static void planned_follow(struct planned *planned, const struct blx__stop_plan 
 	agent->under_way++;
 	if (!agent->units->ops->prepare_stop(agent->units, &planned->call)) {
 		planned_on_done(&planned->call, &(blx_error)BLX_ERROR_INIT);
+		if (digest != EMPTY) { /* an old blixard-agentd may be replaced */
+			planned->told = 0;
+			planned->due_ns =
+				agent->ops->mono_ns(agent->data) + RETRY_MAX_MS * BLX__NS_PER_MS;
+		}
 	}
 }
 
