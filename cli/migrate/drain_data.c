@@ -11,6 +11,7 @@ static bool has_local_data(const json_t *service, const char *node)
 	const json_t *data = json_object_get(service, "data");
 
 	return status_is(service, "owner", node) && status_is(service, "wanted", "Running") &&
+	       (!status_has(service, "job_state") || status_is(service, "job_state", "None")) &&
 	       status_has_text(data, "path") && !status_flag(data, "shared") &&
 	       !status_has_text(data, "drbd") && !status_flag(data, "replicated");
 }
@@ -50,6 +51,29 @@ bool drain_hint_local_data(struct ctx *ctx, const char *node)
 	return has_any;
 }
 
+/* Any other service may still leave, for example when another node has booted. */
+static bool owns_only_local_data(blx_client *client, const char *node)
+{
+	blx_list_opts opts = {sizeof opts, .timeout_ms = SLICE_MS};
+	blx_list *list = NULL;
+	bool is_so = blx_list_children(client, "/:services", &opts, &list, NULL) == 0;
+	bool has_any = false;
+
+	FOREACH_ENTRY (entry, list) {
+		json_t *service = is_so && entry.value != NULL
+					  ? json_loadb(entry.value, entry.value_len, 0, NULL)
+					  : NULL;
+
+		if (status_is(service, "owner", node)) {
+			is_so = has_local_data(service, node);
+			has_any = true;
+		}
+		json_decref(service);
+	}
+	blx_list_free(list);
+	return is_so && has_any;
+}
+
 static bool has_drain_failed(blx_client *client, const char *node)
 {
 	blx_read_opts opts = {
@@ -78,7 +102,8 @@ int drain_wait_for_movable(
 	int rv;
 
 	do {
-		has_failed = left_ms > SLICE_MS && has_drain_failed(client, node);
+		has_failed = left_ms > SLICE_MS && has_drain_failed(client, node) &&
+			     owns_only_local_data(client, node);
 		rv = blx_host_drain_wait(client, node,
 			left_ms < 2 * (int64_t)SLICE_MS ? (uint32_t)left_ms : SLICE_MS, error);
 		left_ms = end_ms - ctx_now_ms();

@@ -13,8 +13,8 @@ install -m 755 /dev/stdin "$dir/shared/worker" <<'END'
 trap 'echo "$1 stops" >>/srv/shared/log; sleep "$2"; echo "$1 has stopped" >>/srv/shared/log; exit' TERM # a slow stop
 while :; do sleep 1000 & wait; done # until it is stopped
 END
-mkdir "$dir/shared/data"
-touch "$dir/shared/data/table" "$dir/shared/log"
+mkdir "$dir/shared/data" "$dir/shared/local"
+touch "$dir"/shared/{data,local}/table "$dir/shared/log"
 unit() { # NAME LINE...
 	printf '%s\n' '[Service]' "${@:2}" | install -D -m 644 /dev/stdin "$dir/h1/units/$1"
 }
@@ -25,7 +25,7 @@ unit mid.service ExecStart='/srv/shared/worker mid 1' KillMode=mixed
 unit slow.service ExecStart='/srv/shared/worker slow 5' KillMode=mixed
 unit volume.service ExecStart='/srv/shared/worker volume 15' KillMode=mixed
 unit blixard-guard.service.d/reset.conf Environment=BLIXARD_RESET=namespace
-printf '%s\n' 'unit *' 'command /srv/shared/worker' 'data /srv/shared/data' >"$dir/units.list"
+printf '%s\n' 'unit *' 'command /srv/shared/worker' 'data /srv/shared/data' 'data /srv/shared/local' >"$dir/units.list"
 hosts_up
 
 svc() { host_on 3 --timeout 120s svc "$@"; }
@@ -128,6 +128,23 @@ short_lease() {
 }
 has_lease() { [ "$(host_on 3 node show n1 -o json | jq .lease)" = "$1" ]; }
 
+drain() {
+	local waiter
+	echo "-- the wait for a drain ends early only if nothing but local data is left"
+	run_worker local 0 --data /srv/shared/local
+	run_worker pinned 0
+	host_on 3 --timeout 10m node drain n1 --wait &>"$dir/drain.log" &
+	waiter=$!
+	until_true 30 says Failed host_on 3 node show n1 -o json
+	sleep 3 # three polls of the command
+	kill -0 "$waiter" || fail "it has given up on the other service: $(cat "$dir/drain.log")"
+	svc stop pinned >/dev/null
+	until_true 30 grep -q 'the drain has begun' "$dir/drain.log"
+	wait "$waiter" && fail "the drain has succeeded"
+	host_on 3 node undrain n1 >/dev/null
+	svc stop local >/dev/null
+}
+
 has_order() { host_in 1 systemctl is-active -q "blixard-order-$1.service"; }
 reloads() { host_in 1 journalctl -q _PID=1 | grep -c Reloading; }
 shutdown() {
@@ -154,6 +171,6 @@ shutdown() {
 	[ "$(field 3 db seen)" = Stopped ] || fail "n1 has not reported the stop: $(svc status db)"
 }
 
-[ $# -gt 0 ] || set -- upgrade raised hung short_lease shutdown
+[ $# -gt 0 ] || set -- drain upgrade raised hung short_lease shutdown
 for story; do "$story"; done
 echo "OK: $*"
