@@ -125,6 +125,11 @@ def check_protocol(protocol):
     configure(FIRST, MEMBER)
     assert_own("outside.example", REFUSED, protocol)
 
+    # No spelling of the member's own addresses sends a query in a circle.
+    for own in [MEMBER, OWN_IP, MEMBER], ["127.0.0.1", "0.0.0.0", "::ffff:0.0.0.0"], ["::1", "::"]:
+        configure(*own, FIRST)
+        assert_forwarded("outside.example", FIRST, protocol, member=own[0])
+
     configure(MEMBER, "nonsense", CLOSED, SECOND)
     assert_forwarded("outside.example", SECOND, protocol)
     configure(MEMBER, CLOSED)

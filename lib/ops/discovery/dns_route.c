@@ -8,6 +8,7 @@
 
 #define RESOLV_CONF "/etc/resolv.conf"
 #define BLANKS      " \t\r\n"
+#define LISTED_MAX  16
 
 /* Of resolv.conf(5), in seconds. */
 #define TIMEOUT_DEFAULT 5
@@ -42,6 +43,21 @@ static bool is_of_this_host(const union dns_address *peer, const union dns_addre
 	       is_same_ip(peer, own);
 }
 
+/* Linux takes a target of 0.0.0.0 or :: for the loopback address. */
+static void server_normalize(union dns_address *server)
+{
+	static const struct in6_addr any4 = {.s6_addr = {[10] = 0xff, [11] = 0xff}};
+	struct in6_addr ip = ip_of(server);
+
+	if (IN6_IS_ADDR_UNSPECIFIED(&ip)) {
+		server->v6.sin6_addr = in6addr_loopback;
+	} else if (memcmp(&ip, &any4, sizeof ip) == 0) {
+		server->v4 = (struct sockaddr_in){.sin_family = AF_INET,
+			.sin_port = htons(DNS_PORT),
+			.sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	}
+}
+
 static bool server_parse(const char *word, union dns_address *ret_server)
 {
 	struct addrinfo hints = {
@@ -53,6 +69,28 @@ static bool server_parse(const char *word, union dns_address *ret_server)
 	}
 	memcpy(ret_server, found->ai_addr, found->ai_addrlen);
 	freeaddrinfo(found);
+	server_normalize(ret_server);
+	return true;
+}
+
+/* The different servers of the file, in its order. */
+struct servers {
+	union dns_address all[LISTED_MAX];
+	size_t count;
+};
+
+/* False: the list has it already, or is full. */
+static bool servers_add(struct servers *servers, const union dns_address *server)
+{
+	for (size_t i = 0; i < servers->count; i++) {
+		if (is_same_ip(&servers->all[i], server)) {
+			return false;
+		}
+	}
+	if (servers->count == LISTED_MAX) {
+		return false;
+	}
+	servers->all[servers->count++] = *server;
 	return true;
 }
 
@@ -71,13 +109,14 @@ static void options_parse(char **rest, struct dns_route *route)
 	}
 }
 
-/* The servers before the member have had their turn. Leaving them out also keeps a member with
- * several addresses in the file from asking itself in a circle. */
+/* The servers before the member have had their turn. Each counts only at its first line, so a query
+ * only moves down the file, and a member with several addresses there never asks in a circle. */
 bool blx__dns_route_find(
 	const union dns_address *peer, const union dns_address *own, struct dns_route *ret_route)
 {
 	FILE *file = is_of_this_host(peer, own) ? fopen(RESOLV_CONF, "re") : NULL;
 	struct dns_route route = {.timeout_ms = 1000 * TIMEOUT_DEFAULT};
+	struct servers listed = {.count = 0};
 	bool is_after = false;
 	char *line = NULL;
 	size_t size = 0;
@@ -95,7 +134,8 @@ bool blx__dns_route_find(
 		if (strcmp(key, "options") == 0) {
 			options_parse(&rest, &route);
 		} else if (strcmp(key, "nameserver") != 0 ||
-			   !server_parse(strtok_r(NULL, BLANKS, &rest), &server)) {
+			   !server_parse(strtok_r(NULL, BLANKS, &rest), &server) ||
+			   !servers_add(&listed, &server)) {
 			continue;
 		} else if (is_same_ip(&server, own)) {
 			is_after = true;
