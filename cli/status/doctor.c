@@ -45,11 +45,22 @@ static void print_findings(const json_t *findings, size_t max, bool with_remedie
 	}
 }
 
+/* An access rule that grants less than it seems to is no fault of the cluster. */
+static bool has_fault(const json_t *findings)
+{
+	for (size_t i = 0; i < json_array_size(findings); i++) {
+		if (strcmp(status_text(json_array_get(findings, i), "check"), "access-rule") != 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
 VERB(doctor, VERB_CONNECTED)
 {
 	json_t *findings =
 		json_object_get(overview_get(ctx, BLX_DOCTOR_OBSTACLES, NULL), "findings");
-	bool is_well = json_array_size(findings) == 0;
+	bool is_well = !has_fault(findings);
 	int rv = EXIT_OK;
 
 	if (ctx->json) {

@@ -77,8 +77,8 @@ int blx_doctor_run(
 	if ((how.flags & BLX_DOCTOR_UNIT_FILES) != 0) {
 		blx__survey_add_units(client, survey);
 	}
-	blx__survey_add_rights(client, survey);
 	if ((how.flags & BLX_DOCTOR_OBSTACLES) != 0) {
+		blx__survey_add_rights(client, survey);
 		blx__survey_add_obstacles(client, survey);
 	}
 	*ret_report = create_report(survey);

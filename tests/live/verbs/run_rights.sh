@@ -42,21 +42,25 @@ check_rights() { # SUFFIX
 
 txn_with() { printf 'put /app/x 1\nput %s id\n' "$1" | op kv txn; } # PATH
 check_files() { # SUFFIX
-	local file=/:files/init$1
+	local file=/:files/init$1 report code=0
 	op kv put "$file" unused
 	b svc define "sources$1-x" --file "init=$file" -- /opt/serve
 	expect 7 "$file is an input of /:services/sources$1-x" op kv put "$file" id
 	expect 7 "is an input of" txn_with "$file"
 	expect 7 "is an input of" op kv rm -r /:files
-	expect 1 "the access rule files does not let client:op change $file" b doctor
+	report=$(b doctor -o json) || code=$?
+	[[ $report == *"the access rule files does not let client:op change $file"* ]] || fail "$report"
+	[ "$code" = "$(jq 'if all(.findings[]; .check == "access-rule") then 0 else 1 end' <<<"$report")" ] ||
+		fail "the doctor has exited with $code: $report"
+	[[ $(b status) != *"the access rule"* ]] || fail "the status examines the rules"
 	b acl set "sources$1" client:op "/:services/sources$1-x" svc
 	op kv put "$file" id
 	! is_diagnosed "the access rule" b || fail "the doctor still names the rule"
 }
 b acl set files client:op '/:files/**' write
 b acl set app client:op '/app/**' write
-check_rights -1
 check_files -1
+check_rights -1
 b shard add svc /:services --groups 1 --wait
 b shard add app /app --groups 1 --wait
 check_rights -2
