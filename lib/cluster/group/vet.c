@@ -177,9 +177,11 @@ static int check_records(struct blx__group *group, struct blx__request *request,
 		(blx__catalog_is_sharded(group->info.catalog) || group->info.system != NULL);
 	bool has_services = is_sharded && command->kind == BLX__COMMAND_TXN &&
 			    blx__txn_has_op(command->body, command->body_len, blx__rule_concerns);
-	bool has_effects = is_sharded && command->kind == BLX__COMMAND_TXN &&
-			   blx__subject_is_bound(&request->subject,
-				   blx__machine_has_rules(blx__group_system(group)->info.machine));
+	bool has_effects =
+		is_sharded && command->kind == BLX__COMMAND_TXN &&
+		blx__subject_is_bound(&request->subject,
+			blx__machine_has_rules(blx__group_system(group)->info.machine)) &&
+		blx__txn_has_op(command->body, command->body_len, blx__access_has_effects);
 	struct blx__image *image;
 	int rv = 0;
 

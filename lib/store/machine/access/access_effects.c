@@ -129,11 +129,18 @@ static bool is_in(const struct blx__txn_line *line, const char *dir)
 	return blx__key_is_within(line->key, line->key_len, dir, strlen(dir));
 }
 
+bool blx__access_has_effects(const struct blx__txn_line *line)
+{
+	return blx__txn_writes(line->kind) &&
+	       (is_in(line, BLX__LEASES_DIR) || is_in(line, ":migrations") ||
+		       blx__source_key_is(line->key, line->key_len));
+}
+
 static int check_line(void *data, const struct blx__txn_line *line)
 {
 	struct check *check = data;
 
-	if (!blx__txn_writes(line->kind)) {
+	if (!blx__access_has_effects(line)) {
 		return 0;
 	}
 	if (is_in(line, BLX__LEASES_DIR)) {

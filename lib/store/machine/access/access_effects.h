@@ -23,6 +23,9 @@ struct blx__effects_view {
 	bool may_lack_services;
 };
 
+/* Returns whether the line may need more rights than those at its own key. */
+bool blx__access_has_effects(const struct blx__txn_line *line);
+
 /* system is the machine of the system group; call on its applying thread. BLX_EPERM, BLX_ENOMEM.
  * BLX__ELOCKED: the answer depends on services that the view may lack. */
 int blx__access_check_effects(const struct blx__machine *system,

@@ -265,6 +265,23 @@ Test(access_effects, nothing_changes_before_cluster_version_6, .init = begin, .f
 	cr_assert_eq(one(BLX__TXN_PUT, "/:nodes/n1", "{}"), 0, "%s", e.why);
 }
 
+static bool has_effects(uint8_t kind, const char *path)
+{
+	struct blx__key key = key_at(path);
+	struct blx__txn_line line = line_at(kind, &key, NULL);
+
+	return blx__access_has_effects(&line);
+}
+
+/* A leader with shards takes the catalog only for a write that has them. */
+Test(access_effects, a_plain_write_has_none)
+{
+	cr_assert(has_effects(BLX__TXN_DELETE, "/:files/x"));
+	cr_assert_not(has_effects(BLX__TXN_GET, "/:files/x"));
+	cr_assert_not(has_effects(BLX__TXN_DELETE, "/app/x"));
+	cr_assert_not(has_effects(BLX__TXN_DELETE_TREE, "/:locks"));
+}
+
 Test(access_effects, a_view_that_may_lack_services_allows_no_input, .init = begin, .fini = end)
 {
 	struct blx__effects_view view = {
