@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/machine/access/access_inputs.h"
 
+#include "core/base/buf.h"
 #include "store/kv/json.h"
 #include "store/kv/json_scan.h"
 #include "store/machine/access/access_sources.h"
@@ -197,12 +198,17 @@ bool blx__pass_allows_all_inputs(const struct blx__pass *pass)
 	       allows_below(pass, BLX__RIGHT_READ, BLX__FILES_DIR);
 }
 
+static bool is_service(const struct blx__item *item)
+{
+	return blx__item_begins(item, ":services", sizeof ":services");
+}
+
 /* Sets the key at which the record's definition takes "svc": a copy's is that of its deployment. */
 static int find_definer(const struct blx__item *item, struct blx__key *ret_key)
 {
 	bool is_nomem = false;
 	json_t *root =
-		blx__item_begins(item, ":services", sizeof ":services")
+		is_service(item) && (has_text(item, "copy_digest") || has_text(item, "\\u"))
 			? blx__json_parse(blx__item_value(item), item->value_len, 0, &is_nomem)
 			: NULL;
 	const char *deployment = json_string_value(json_object_get(root, "copy_of"));
@@ -225,18 +231,17 @@ static int need_svc(const struct blx__pass *pass, const struct blx__subject *sub
 		       : blx__access_refuse(subject, BLX__RIGHT_SVC, key->bytes, key->len, error);
 }
 
-/* The message names the record only if the subject may list it. */
+/* The message names the record only if the subject may list it. key is of find_definer(). */
 static int check_record(const struct blx__pass *pass, const struct blx__subject *subject,
-	const struct blx__item *item, const struct blx__key *input, blx_error *error)
+	const struct blx__item *item, const struct blx__key *key, const struct blx__key *input,
+	blx_error *error)
 {
 	char who[BLX__SUBJECT_TEXT_SIZE];
 	char path[BLX__PATH_TEXT_SIZE];
 	char user[BLX__PATH_TEXT_SIZE];
 	blx_error why = BLX_ERROR_INIT;
-	struct blx__key key;
-	int rv = find_definer(item, &key);
+	int rv = need_svc(pass, subject, key, &why);
 
-	rv = rv != 0 ? rv : need_svc(pass, subject, &key, &why);
 	if (rv == 0) {
 		rv = blx__item_begins(item, NODES_DIR, sizeof NODES_DIR)
 			     ? need_svc(pass, subject, input, &why)
@@ -247,8 +252,8 @@ static int check_record(const struct blx__pass *pass, const struct blx__subject 
 		return rv;
 	}
 	(void)blx__path_format(input->bytes, input->len, path);
-	(void)blx__path_format(key.bytes, key.len, user);
-	return blx__pass_allows(pass, BLX__RIGHT_LIST, key.bytes, key.len)
+	(void)blx__path_format(key->bytes, key->len, user);
+	return blx__pass_allows(pass, BLX__RIGHT_LIST, key->bytes, key->len)
 		       ? blx__error_set(error, rv,
 				 "%.80s is an input of %.80s, and takes the rights to change that: "
 				 "%s",
@@ -259,10 +264,85 @@ static int check_record(const struct blx__pass *pass, const struct blx__subject 
 				 path, blx__subject_text(subject, who));
 }
 
+/* ---- services that are alike ------------------------------------------------------- */
+
+/* Thousands of services may name one file, and to parse each would hold up the applying thread. So
+ * one that is like the last allowed one is only scanned. */
+struct likeness {
+	struct blx__buf allowed; /* the fields of that one; empty: there is none */
+	bool is_copy;            /* so its name did not matter */
+	struct blx__buf fields;  /* of the current one */
+};
+
+/* Sets the text of all fields that check_record() depends on. Empty: that is not known. */
+static void fields_read(const struct blx__item *item, struct blx__buf *fields)
+{
+	static const char *const names[] = {
+		"colocation", "copy_digest", "copy_of", "files", "secrets", "versions"};
+	struct blx__json_scan scan = blx__json_scan_of(blx__item_value(item), item->value_len);
+	bool has_more = false;
+
+	blx__buf_reset(fields);
+	if (blx__json_next(&scan) != '{') {
+		return;
+	}
+	for (size_t i = 0; blx__json_enter(&scan, '}', i, &has_more) && has_more; i++) {
+		char field[16] = "";
+		struct blx__json_text name = {.out = field, .room = sizeof field - 1};
+		const char *start = scan.at;
+
+		if (!blx__json_any_name(&scan, &name) || !blx__json_skip(&scan)) {
+			break;
+		}
+		for (size_t k = 0; k < sizeof names / sizeof names[0]; k++) {
+			if (strcmp(field, names[k]) == 0) {
+				blx__buf_append(fields, start, (size_t)(scan.at - start));
+			}
+		}
+	}
+	if (!blx__json_done(&scan) || !blx__buf_ok(fields)) {
+		blx__buf_reset(fields);
+	}
+}
+
+static bool is_like_allowed(
+	struct likeness *likeness, const struct blx__pass *pass, const struct blx__item *item)
+{
+	fields_read(item, &likeness->fields);
+	return likeness->fields.len > 0 && likeness->fields.len == likeness->allowed.len &&
+	       memcmp(likeness->fields.data, likeness->allowed.data, likeness->fields.len) == 0 &&
+	       (likeness->is_copy ||
+		       blx__pass_allows(pass, BLX__RIGHT_SVC, blx__item_key(item), item->key_len));
+}
+
+static int check_user(struct likeness *likeness, const struct blx__pass *pass,
+	const struct blx__subject *subject, const struct blx__item *item,
+	const struct blx__key *input, blx_error *error)
+{
+	struct blx__key key;
+	int rv;
+
+	if (is_service(item) && is_like_allowed(likeness, pass, item)) {
+		return 0;
+	}
+	rv = find_definer(item, &key);
+	rv = rv != 0 ? rv : check_record(pass, subject, item, &key, input, error);
+	if (rv == 0 && is_service(item)) {
+		struct blx__buf former = likeness->allowed;
+
+		likeness->allowed = likeness->fields;
+		likeness->fields = former;
+		likeness->is_copy = blx__key_is_within(
+			key.bytes, key.len, BLX__DEPLOYMENTS_DIR, strlen(BLX__DEPLOYMENTS_DIR));
+	}
+	return rv;
+}
+
 int blx__access_check_inputs(const struct blx__pass *pass, const struct blx__subject *subject,
 	const struct blx__tree *tree, const struct blx__changed_inputs *changed, blx_error *error)
 {
 	struct search search = {.changed = changed};
+	struct likeness likeness = {.is_copy = false};
 	int rv = 0;
 
 	for (size_t i = 0; changed->keys != NULL && i < sizeof dirs / sizeof dirs[0]; i++) {
@@ -275,9 +355,12 @@ int blx__access_check_inputs(const struct blx__pass *pass, const struct blx__sub
 			item = blx__cursor_next(&cursor)) {
 			rv = search_record(&search, item);
 			if (rv == 0 && search.has_found) {
-				rv = check_record(pass, subject, item, &search.input, error);
+				rv = check_user(
+					&likeness, pass, subject, item, &search.input, error);
 			}
 		}
 	}
+	blx__buf_finish(&likeness.allowed);
+	blx__buf_finish(&likeness.fields);
 	return rv;
 }

@@ -151,6 +151,28 @@ Test(access_effects, each_version_of_a_deployment_counts_and_no_copy, .init = be
 	cr_assert_eq(one(BLX__TXN_PUT, "/:files/app/init", "id"), 0, "%s", e.why);
 }
 
+Test(access_effects, a_service_has_no_rights_from_a_similar_one, .init = begin, .fini = end)
+{
+	static const char *const others[][2] = {
+		{SERVICE "," INPUTS ",\"colocation\":\"c\"}", "/:colocations/c"},
+		{SERVICE "," INPUTS ",\"copy_of\":\"d\",\"copy_digest\":7}", "/:deployments/d"},
+		{SERVICE ",\"files\":{\"init\":\"/:files/app/init\"},\"secrets\":{\"pw\":\"x\"}}",
+			"/:secrets/x"},
+	};
+
+	allow("/:acl/a", "/:services/a*", "\"svc\"");
+	allow("/:acl/b", "/:secrets/app/**", "\"svc\"");
+	store("/:services/a1", SERVICE "," INPUTS "}");
+	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+		store("/:services/a2", others[i][0]);
+		assert_refused(one(BLX__TXN_PUT, "/:files/app/init", "id"), others[i][1]);
+	}
+	store("/:services/a2", SERVICE "," INPUTS "}");
+	cr_assert_eq(one(BLX__TXN_PUT, "/:files/app/init", "id"), 0, "%s", e.why);
+	store("/:services/b", SERVICE "," INPUTS "}");
+	assert_refused(one(BLX__TXN_PUT, "/:files/app/init", "id"), "/:services/b");
+}
+
 Test(access_effects, another_spelling_of_a_record_hides_no_input, .init = begin, .fini = end)
 {
 	char deep[512] = SERVICE ",\"x\":";
