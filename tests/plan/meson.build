@@ -72,7 +72,7 @@ foreach name : [
     'data-drbd', 'data-first-start', 'data-local', 'data-migration', 'data-replicated',
     'data-lapsed', 'data-maintenance', 'data-namesake', 'data-namesake-blank', 'data-unlisted',
     'region-data',
-    'foreign-key', 'maintenance-after', 'two-reasons',
+    'foreign-key', 'own-keys', 'maintenance-after', 'two-reasons',
     'service', 'shutdown', 'shutdown-pinned', 'stale-status',
     'vm', 'vm-check', 'vm-order', 'vm-copies', 'vm-copy-reason', 'vm-rollout', 'vm-new-runner',
     'vm-reservation', 'vm-disks', 'vm-forged',

@@ -88,11 +88,14 @@ static bool has_later_object(const struct blx__record *record, const struct blx_
 	const json_t *value = json_object_get(root, field->name);
 	bool is_set = json_string_length(value) > 0 || json_integer_value(value) != 0 ||
 		      json_is_true(value);
+	bool runs_something = record == blx__record_of(BLX_RECORD_SERVICE) && !field->is_harmless &&
+			      field->since >= BLX__FORMAT_PROGRAMS;
 
 	return field->is_added && field->since > version &&
 	       (json_object_size(value) > 0 ||
 		       (record != blx__record_of(BLX_RECORD_HOST) && json_array_size(value) > 0) ||
-		       (field->is_defined && field->type != BLX__FIELD_ENUM && is_set)) &&
+		       ((field->is_defined || runs_something) && field->type != BLX__FIELD_ENUM &&
+			       is_set)) &&
 	       blx__field_check_added(record, field->name, value, NULL) == 0;
 }
 
@@ -322,10 +325,12 @@ static int copy_added(
 
 	for (i = 0; rv == 0 && i < record->count; i++) {
 		const struct blx__field *field = &record->fields[i];
-		json_t *value =
-			is_later(field, version) ? json_object_get(from, field->name) : NULL;
+		json_t *value = json_object_get(from, field->name);
+		bool is_own = is_later(field, version) ||
+			      (field->type == BLX__FIELD_PORTS &&
+				      later_name(field, from, version) != NULL);
 
-		rv = value != NULL ? json_object_set(to, field->name, value) : 0;
+		rv = value != NULL && is_own ? json_object_set(to, field->name, value) : 0;
 	}
 	return rv;
 }

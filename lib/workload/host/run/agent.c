@@ -8,6 +8,7 @@
 #include "store/kv/path.h"
 #include "store/record/table/fields.h"
 #include "store/record/cluster/settings.h"
+#include "store/record/rule/rule_v5.h"
 #include "store/record/service/unit_report.h"
 #include "workload/host/run/agent_files.h"
 #include "workload/host/run/agent_user.h"
@@ -152,13 +153,26 @@ struct blx__agent_entry *blx__agent_entry_create(
 	return entry;
 }
 
-static struct blx__service *decode(const struct blx__item *item)
+/* A field that the cluster version lacks is a user's own key, on which no host acts. */
+static int decode_into(const struct blx__item *item, uint32_t version, struct blx__service *service)
+{
+	int rv = blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
+		item->value_len, service, NULL);
+
+	blx__rule_hide_later_fields(BLX_RECORD_SERVICE, service, version);
+	return rv;
+}
+
+static uint32_t version_of(const struct blx__tree *tree)
+{
+	return (uint32_t)blx__setting_of(tree, BLX__SETTING_VERSION);
+}
+
+static struct blx__service *decode(const struct blx__item *item, const struct blx__tree *tree)
 {
 	struct blx__service *service = blx__malloc(sizeof *service);
 
-	if (service != NULL &&
-		blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
-			item->value_len, service, NULL) != 0) {
+	if (service != NULL && decode_into(item, version_of(tree), service) != 0) {
 		blx__free(service);
 		service = NULL;
 	}
@@ -183,7 +197,7 @@ struct blx__service *blx__agent_read(
 {
 	const struct blx__item *item = item_of(tree, entry->key, entry->key_len);
 
-	return item != NULL && item->mod_revision == entry->revision ? decode(item) : NULL;
+	return item != NULL && item->mod_revision == entry->revision ? decode(item, tree) : NULL;
 }
 
 /* ---- reading the records --------------------------------------------------------- */
@@ -288,16 +302,14 @@ static bool is_name(const uint8_t *key, size_t key_len)
 }
 
 /* entry NULL: the service has none so far. Fails with BLX_ENOMEM. */
-static int take(
-	struct blx__agent *agent, const struct blx__item *item, struct blx__agent_entry *entry)
+static int take(struct blx__agent *agent, const struct blx__item *item, uint32_t version,
+	struct blx__agent_entry *entry)
 {
 	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
 	const uint8_t *key = blx__item_key(item) + DIR_LEN;
 	size_t key_len = item->key_len - DIR_LEN;
 	struct blx__agent_wish wish;
-	int rv = service == NULL ? BLX_ENOMEM
-				 : blx__record_decode(blx__record_of(BLX_RECORD_SERVICE),
-					   blx__item_value(item), item->value_len, service, NULL);
+	int rv = service == NULL ? BLX_ENOMEM : decode_into(item, version, service);
 
 	if (rv != 0) {
 		return rv == BLX_ENOMEM ? rv : 0;
@@ -323,9 +335,16 @@ static bool is_service(const struct blx__item *item)
 	       NULL;
 }
 
+struct changes {
+	struct blx__agent *agent;
+	const struct blx__tree *tree;
+	uint32_t version; /* 0: not read yet */
+};
+
 static int on_item(const struct blx__item *item, bool is_removed, void *data)
 {
-	struct blx__agent *agent = data;
+	struct changes *changes = data;
+	struct blx__agent *agent = changes->agent;
 	struct blx__agent_entry *entry;
 
 	if (is_service(item) && blx__agent_programs_take(agent, item, is_removed) != 0) {
@@ -346,7 +365,10 @@ static int on_item(const struct blx__item *item, bool is_removed, void *data)
 			  : !blx__agent_may_admit(agent, item)) {
 		return 0;
 	}
-	return take(agent, item, entry);
+	if (changes->version == 0) {
+		changes->version = version_of(changes->tree);
+	}
+	return take(agent, item, changes->version, entry);
 }
 
 /* Takes the records that have changed since the last look. Returns false if memory was lacking;
@@ -354,7 +376,8 @@ static int on_item(const struct blx__item *item, bool is_removed, void *data)
 static bool take_changes(struct blx__agent *agent, const struct blx__tree *tree)
 {
 	bool is_anew = agent->mark.count == 0;
-	int rv = blx__mark_move(&agent->mark, tree, services_dir, on_item, agent);
+	struct changes changes = {.agent = agent, .tree = tree};
+	int rv = blx__mark_move(&agent->mark, tree, services_dir, on_item, &changes);
 	struct blx__agent_entry *entry;
 
 	if (is_anew || rv != 0) {
@@ -437,7 +460,7 @@ struct blx__agent_entry *blx__agent_ask(
 	}
 	entry = blx__agent_find(agent, key, key_len);
 	item = item_of(tree, key, key_len);
-	service = item != NULL ? decode(item) : NULL;
+	service = item != NULL ? decode(item, tree) : NULL;
 	if (service != NULL && entry == NULL) {
 		entry = blx__agent_entry_create(agent, key, key_len);
 	}
@@ -464,7 +487,7 @@ void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, 
 		return;
 	}
 	item = item_of(tree, key.bytes, key.len);
-	service = item != NULL ? decode(item) : NULL;
+	service = item != NULL ? decode(item, tree) : NULL;
 	if (service == NULL) {
 		return;
 	}
