@@ -85,5 +85,7 @@ test('releases-locks', find_program('../live/locks.sh'), args: '3565d22b', env: 
   depends: blixard_exe, suite: ['live', 'all'], timeout: 900)
 test('releases-scripts', find_program('scripts.sh'), args: 'c63cb984', env: releases_env,
   depends: blixard_exe, suite: ['live', 'all'], timeout: 900)
+test('releases-own-keys', find_program('own_keys.sh'), args: '936b94f2', env: releases_env,
+  depends: blixard_exe, suite: ['live', 'all'], timeout: 900)
 test('releases-first', find_program('first.py'), env: releases_env, depends: blixard_exe,
   suite: ['live', 'all'], timeout: 900)

@@ -4,6 +4,7 @@
 #include "core/base/error.h"
 #include "core/base/format.h"
 #include "store/record/table/added.h"
+#include "store/record/table/own_keys.h"
 
 #include <blixard/store.h>
 #include <stdio.h>
@@ -41,6 +42,23 @@ static int read_version(struct vetting *vetting)
 	return 0;
 }
 
+/* The stored record may have the key already, as a user's own. */
+static int vet_change(struct vetting *vetting, const struct blx__txn_line *line)
+{
+	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = vetting->timeout_ms};
+	char path[BLX__PATH_TEXT_SIZE];
+	blx_value *value = NULL;
+	int rv = BLX_EVERSION;
+
+	(void)blx__path_format(line->key, line->key_len, path);
+	if (blx_get_consistent(vetting->client, path, &opts, &value, NULL, NULL) == 0) {
+		rv = blx__own_keys_check_put(line, blx_value_data(value), blx_value_len(value),
+			vetting->version, &vetting->why);
+		blx_value_free(value);
+	}
+	return rv;
+}
+
 static int vet_line(void *data, const struct blx__txn_line *line)
 {
 	struct vetting *vetting = data;
@@ -54,7 +72,8 @@ static int vet_line(void *data, const struct blx__txn_line *line)
 	if (rv != 0 || vetting->version >= BLX__FORMAT) {
 		return rv;
 	}
-	return blx__added_check_put(line, vetting->version, &vetting->why);
+	rv = blx__added_check_put(line, vetting->version, &vetting->why);
+	return rv == BLX_EVERSION ? vet_change(vetting, line) : rv;
 }
 
 static int conclude(const struct vetting *vetting, int rv, blx_error *error)

@@ -3,10 +3,14 @@
 
 #include "cluster/group/impl.h"
 #include "cluster/group/own_write.h"
+#include "cluster/group/version_limit.h"
 #include "core/base/assert.h"
 #include "core/base/format.h"
 #include "core/base/log.h"
 #include "core/base/time.h"
+#include "store/machine/image.h"
+#include "store/machine/region/region.h"
+#include "store/machine/shard/catalog.h"
 #include "store/record/cluster/settings.h"
 
 #include <inttypes.h>
@@ -66,6 +70,50 @@ static uint32_t least_of_members(struct blx__group *group)
 	return least;
 }
 
+/* Only a primary can change its records, and those of a follower may be of a later version. */
+uint32_t blx__group_version_limit(struct blx__group *system, struct blx__own_key *ret_key)
+{
+	struct blx__catalog *catalog = system->info.catalog;
+	uint32_t limit = blx__group_version(system);
+	struct blx__image *image;
+
+	ret_key->name = NULL;
+	if (limit >= blx__format() ||
+		blx__machine_region(system->info.machine)->role != BLX__REGION_PRIMARY) {
+		return blx__format();
+	}
+	if (catalog != NULL && !blx__catalog_is_whole(catalog)) {
+		return limit;
+	}
+	image = catalog != NULL ? blx__catalog_pin(catalog)
+				: blx__machine_pin(system->info.machine);
+	if (image != NULL) {
+		limit = blx__own_keys_limit(blx__image_tree(image), limit, ret_key);
+		blx__image_unref(image);
+	}
+	return limit;
+}
+
+/* Returns the version that both the members and the records allow. */
+static uint32_t attainable(struct blx__group *group)
+{
+	uint32_t least = least_of_members(group);
+	struct blx__own_key unused;
+	uint32_t limit = least > blx__group_version(group)
+				 ? blx__group_version_limit(group, &unused)
+				 : least;
+
+	return limit < least ? limit : least;
+}
+
+/* A leader of an earlier release may have accepted a key that bars the next version. */
+static bool has_entries_of_earlier_leader(struct blx__group *group)
+{
+	uint64_t term = blx__guard_term_of(group->guard, blx__raft_applied(group->info.raft) + 1);
+
+	return term != 0 && term < blx__group_term(group);
+}
+
 const char *blx__group_version_blocker(struct blx__group *group)
 {
 	const struct blx__members *members = blx__group_members(group);
@@ -106,7 +154,7 @@ bool blx__group_version_is_due(struct blx__group *group)
 	/* A new leader may have the write of the version in its log, and not have applied it. */
 	(void)blx__guard_read_index(group->guard, &is_current);
 	return group->info.system == NULL &&
-	       (!is_current || least_of_members(group) > blx__group_version(group) ||
+	       (!is_current || attainable(group) > blx__group_version(group) ||
 		       awaits_initial_member(group));
 }
 
@@ -171,10 +219,11 @@ void blx__group_version_tick(struct blx__group *group)
 		blx__group_fail(group, &error);
 		return;
 	}
-	if (group->version_writing || !blx__group_is_leader(group) || !group->info.caught_up) {
+	if (group->version_writing || !blx__group_is_leader(group) || !group->info.caught_up ||
+		has_entries_of_earlier_leader(group)) {
 		return;
 	}
-	least = least_of_members(group);
+	least = attainable(group);
 	if (least > found.version) {
 		version_write(group, &found, least);
 	}

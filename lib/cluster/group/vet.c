@@ -12,6 +12,7 @@
 #include "store/machine/shard/catalog.h"
 #include "store/machine/shard/ledger_command.h"
 #include "store/record/table/added.h"
+#include "store/record/table/own_keys.h"
 #include "store/record/rule/rule.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/rule/together.h"
@@ -211,25 +212,43 @@ static int check_records(struct blx__group *group, struct blx__request *request,
 
 struct added {
 	uint32_t version;
+	const struct blx__tree *tree; /* NULL: the subject may not put an own key back */
 	blx_error *error;
 };
 
 static int check_added_line(void *data, const struct blx__txn_line *line)
 {
 	const struct added *added = data;
+	const struct blx__item *item = NULL;
 
-	return blx__added_check_put(line, added->version, added->error);
+	if (blx__added_check_put(line, added->version, NULL) == 0) {
+		return 0;
+	}
+	if (added->tree != NULL) {
+		item = blx__tree_get(added->tree, line->key, line->key_len);
+	}
+	return item != NULL ? blx__own_keys_check_put(line, blx__item_value(item), item->value_len,
+				      added->version, added->error)
+			    : blx__added_check_put(line, added->version, added->error);
 }
 
-/* Refuses a record that some members of the cluster could not read. */
-static int check_added(
-	struct blx__group *group, const struct blx__command *command, blx_error *error)
+/* Refuses a record that some members of the cluster could not read. An own key may be put back, but
+ * not by a client under access rules: that one could remove it in a write that is still in flight,
+ * and so put it back after the version has risen. */
+static int check_added(struct blx__group *group, const struct blx__subject *subject,
+	const struct blx__command *command, blx_error *error)
 {
 	struct added added = {.version = blx__group_version(group), .error = error};
 
-	return added.version < BLX__FORMAT ? blx__txn_each_line(command->body, command->body_len,
-						     check_added_line, &added)
-					   : 0;
+	if (added.version >= BLX__FORMAT) {
+		return 0;
+	}
+	if (command->kind == BLX__COMMAND_OWN ||
+		!blx__subject_is_bound(
+			subject, blx__machine_has_rules(blx__group_system(group)->info.machine))) {
+		added.tree = blx__group_inside(group).tree;
+	}
+	return blx__txn_each_line(command->body, command->body_len, check_added_line, &added);
 }
 
 int blx__vet_write(struct blx__group *group, struct blx__request *request, blx_error *error)
@@ -276,7 +295,7 @@ int blx__vet_write(struct blx__group *group, struct blx__request *request, blx_e
 			first.command.body, first.command.body_len, blx__setting_v3_check, error);
 	}
 	if (rv == 0) {
-		rv = check_added(group, &first.command, error);
+		rv = check_added(group, &request->subject, &first.command, error);
 	}
 	return rv != 0 ? rv : check_records(group, request, &first, error);
 }

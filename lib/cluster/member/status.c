@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "cluster/group/version.h"
+#include "cluster/group/version_limit.h"
 #include "cluster/net/trips.h"
 #include "cluster/member/pilot.h"
 #include "store/record/cluster/zone.h"
@@ -284,6 +285,17 @@ static json_t *stalls_json(const struct blx__stalls *stalls)
 	return list;
 }
 
+static void add_version_obstacle(struct blx__node *node, json_t *root)
+{
+	struct blx__own_key key;
+
+	(void)blx__group_version_limit(node->group, &key);
+	if (key.name != NULL) {
+		(void)json_object_set_new(root, "version_obstacle",
+			json_pack("{s:s, s:s}", "path", key.path, "key", key.name));
+	}
+}
+
 static char *status_text(struct blx__node *node, bool all)
 {
 	json_t *root = json_object();
@@ -300,6 +312,9 @@ static char *status_text(struct blx__node *node, bool all)
 	(void)json_object_set_new(root, "version", json_string(BLX_VERSION_STRING));
 	(void)json_object_set_new(
 		root, "cluster_version", json_integer((json_int_t)blx__group_version(node->group)));
+	if (all) {
+		add_version_obstacle(node, root);
+	}
 	(void)json_object_set_new(root, "failure",
 		blx__group_info(node->group)->failed ? json_string(node->failure.message)
 						     : json_null());

@@ -289,6 +289,19 @@ static double minutes_of(const json_t *scrape)
 	       0.5; /* rounds up when printed */
 }
 
+static void check_version_obstacle(struct exam *exam)
+{
+	const json_t *obstacle = json_object_get(exam->status, "version_obstacle");
+	const char *key = blx__field_string(obstacle, "key");
+
+	if (obstacle != NULL) {
+		blx__exam_add(exam, WARNING, VERSIONS,
+			"the cluster version cannot rise, because the key \"%s\" in %s would get "
+			"a new meaning; rename it to \"x-%s\"",
+			key, blx__field_string(obstacle, "path"), key);
+	}
+}
+
 static void check_cluster(struct exam *exam)
 {
 	const json_t *own = json_object_get(exam->metrics, exam->own);
@@ -300,6 +313,7 @@ static void check_cluster(struct exam *exam)
 
 	blx__findings_check_replica(exam);
 	check_quorum(exam);
+	check_version_obstacle(exam);
 	blx__findings_check_failover_settings(exam);
 	check_shards(exam, json_object_get(exam->survey, "shards"));
 	check_region(exam, json_object_get(exam->survey, "region"));
