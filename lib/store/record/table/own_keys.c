@@ -10,6 +10,7 @@
 #include "store/record/service/ports.h"
 #include "store/record/table/added.h"
 #include "store/record/table/encode.h"
+#include "store/record/table/same.h"
 
 #include <string.h>
 
@@ -142,6 +143,26 @@ uint32_t blx__own_keys_limit(
 	search_dir(search, tree, service->dir, service);
 	search_dir(search, tree, vm->dir, vm);
 	return search->limit;
+}
+
+/* ---- on a host ------------------------------------------------------------------ */
+
+void blx__own_keys_hide(struct blx__service *service, uint32_t version)
+{
+	static const struct blx__service empty;
+	const struct blx__record *record = blx__record_of(BLX_RECORD_SERVICE);
+
+	for (size_t i = 0; version < BLX__FORMAT && i < record->count; i++) {
+		const struct blx__field *field = &record->fields[i];
+
+		if (field->is_added && field->since >= FIRST_PROTECTED && field->since > version &&
+			!blx__field_has_default(field, service) && is_own(record, field)) {
+			blx__field_copy(field, service, &empty);
+		}
+	}
+	if (version < BLX__FORMAT_AUTO_PORTS && blx__service_auto_ports(service) > 0) {
+		blx__field_copy(blx__field_find(record, "ports"), service, &empty);
+	}
 }
 
 /* ---- in a write ----------------------------------------------------------------- */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Until the cluster has the version that adds a field, a key of that name is a user's own. It must
- * never take on the meaning of the field. So hosts ignore it (rule/rule_v5.h), the leader accepts
+ * never take on the meaning of the field. So hosts ignore it, the leader accepts
  * no new one (table/added.h), and the cluster version does not rise while one is stored. Releases
  * before version 6 have not done this, so their fields are exempt. Pure.
  */
@@ -14,6 +14,8 @@
 
 #include <stdint.h>
 
+struct blx__service;
+
 struct blx__own_key {
 	char path[BLX__PATH_TEXT_SIZE]; /* of the record */
 	const char *name;               /* static; NULL: none was found */
@@ -24,6 +26,10 @@ struct blx__own_key {
  * returns the version itself. */
 uint32_t blx__own_keys_limit(
 	const struct blx__tree *tree, uint32_t version, struct blx__own_key *ret_key);
+
+/* Clears the own keys in a decoded record. Since they bar the next version, the result stays right
+ * when the version rises. */
+void blx__own_keys_hide(struct blx__service *service, uint32_t version);
 
 /* Like blx__added_check_put(), but passes the own keys that the stored record has already. */
 int blx__own_keys_check_put(const struct blx__txn_line *put, const void *stored, size_t stored_len,

@@ -7,8 +7,8 @@
 #include "core/base/time.h"
 #include "store/kv/path.h"
 #include "store/record/table/fields.h"
+#include "store/record/table/own_keys.h"
 #include "store/record/cluster/settings.h"
-#include "store/record/rule/rule_v5.h"
 #include "store/record/service/unit_report.h"
 #include "workload/host/run/agent_files.h"
 #include "workload/host/run/agent_user.h"
@@ -159,7 +159,7 @@ static int decode_into(const struct blx__item *item, uint32_t version, struct bl
 	int rv = blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
 		item->value_len, service, NULL);
 
-	blx__rule_hide_later_fields(BLX_RECORD_SERVICE, service, version);
+	blx__own_keys_hide(service, version);
 	return rv;
 }
 

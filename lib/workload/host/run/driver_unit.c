@@ -8,8 +8,8 @@
 #include "store/kv/path.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/input/render.h"
-#include "store/record/rule/rule_v5.h"
 #include "store/record/table/fields.h"
+#include "store/record/table/own_keys.h"
 #include "store/record/table/names.h"
 #include "store/record/table/words.h"
 
@@ -52,8 +52,7 @@ static struct blx__service *read_service(
 	}
 	blx__free(service->extra);
 	service->extra = NULL;
-	blx__rule_hide_later_fields(
-		BLX_RECORD_SERVICE, service, (uint32_t)blx__setting_of(tree, BLX__SETTING_VERSION));
+	blx__own_keys_hide(service, (uint32_t)blx__setting_of(tree, BLX__SETTING_VERSION));
 	return service;
 }
 
