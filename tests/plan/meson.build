@@ -56,7 +56,7 @@ foreach name : [
     'reload', 'reload-crashes', 'reload-key', 'reload-parallel', 'reload-quota', 'reload-revert', 'reload-service',
     'inputs', 'rollout', 'templates', 'templates-service',
     'rollout-bad-host', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
-    'rollout-after', 'rollout-scaled', 'rollout-missing', 'rollout-put-back',
+    'rollout-after', 'rollout-unchecked', 'rollout-scaled', 'rollout-missing', 'rollout-put-back',
     'rollout-contents', 'rollout-quota', 'rollout-refused', 'rollout-rollback', 'rollout-secrets', 'rollout-upgraded',
     'carrier', 'carrier-after-rollback', 'carrier-flaps', 'failover-forgives', 'last-host',
     'migration-clock',

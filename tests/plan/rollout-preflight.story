@@ -18,3 +18,18 @@ then the copies of app are a:/v1 b:/v3 for 10 s
 when host a gets all programs
 then the copies of app are a:/v3 b:/v3 within 15 s
 then version 4 of app is Complete within 5 s
+
+# What a version is after may install its program.
+when an operator defines the job install with command ["/bin/install"]
+when an operator runs the job install
+when host a lacks the program /v4
+when host b lacks the program /v4
+when an operator deploys app with program /v4 after ["install"]
+then the copies of app are a:/v3 b:/v3 for 10 s
+then the rollout of app says waits for install
+when the process of install exits with 0
+then the copies of app are a:/v3 b:/v3 for 4 s
+when host a gets all programs
+when host b gets all programs
+then the copies of app are a:/v4 b:/v4 within 15 s
+then version 5 of app is Complete within 5 s

@@ -6,6 +6,7 @@
 #include "core/base/format.h"
 #include "store/record/service/preflight.h"
 
+/* What the version is after may bring its program or its user to the hosts. */
 static bool is_due(const struct blx__copies *copies)
 {
 	return blx__rollout_is_on_trial(copies) &&
@@ -13,7 +14,8 @@ static bool is_due(const struct blx__copies *copies)
 	       blx__setting_of(copies->scene->tree, BLX__SETTING_VERSION) >=
 		       BLX__FORMAT_PREFLIGHT &&
 	       blx__preflight_is_due(
-		       &copies->templates[BLX__TARGET], &copies->templates[BLX__STABLE]);
+		       &copies->templates[BLX__TARGET], &copies->templates[BLX__STABLE]) &&
+	       !blx__rollout_awaits_after(copies, NULL);
 }
 
 /* A silent host cannot answer, and a full report may have had no space for the row. */
@@ -49,8 +51,9 @@ void blx__preflights_read(struct blx__copies *copies)
 	}
 }
 
+/* A host needs some seconds to notice what an "after" has brought. */
 bool blx__rollout_is_refused(const struct blx__copies *copies)
 {
 	return copies->has_refusal && copies->is_blocked && copies->why_is_of_host &&
-	       copies->updated == 0;
+	       copies->updated == 0 && copies->templates[BLX__TARGET].after_count == 0;
 }

@@ -15,6 +15,9 @@
  * the hosts lack. */
 #define PROGRAM_DEADLINE_MS INT64_C(3000)
 
+/* A host has this time for its check, even with a shorter deadline. */
+#define PREFLIGHT_DEADLINE_MS INT64_C(5000)
+
 /* ---- replacing ------------------------------------------------------------------ */
 
 /* The outdated copies that have had their turn, and stay all the same. */
@@ -408,8 +411,8 @@ static bool has_download_just_failed(const struct blx__copies *copies)
 }
 
 /* The deadline counts from the last copy that became healthy, or from a failed download. It does
- * not count while the rollout waits for an operator, for old copies or for the check of a host,
- * which says nothing about the new version. */
+ * not count while the rollout waits for an operator or for old copies, which says nothing about the
+ * new version. */
 static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX])
 {
 	struct blx__rollout_timer *timer = &copies->entry->timer;
@@ -420,8 +423,7 @@ static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX]
 			  (copies->is_blocked || copies->outdated == 0);
 	int64_t waited_ms;
 
-	if (copies->updated == copies->proven && !lacks_node &&
-		(!copies->is_held || copies->awaits_host)) {
+	if (copies->updated == copies->proven && !lacks_node && !copies->is_held) {
 		timer->progress_ns = 0;
 		return false;
 	}
@@ -438,7 +440,8 @@ static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX]
 		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s", copies->why.text);
 		return true;
 	}
-	if (waited_ms < copies->record.update.deadline) {
+	if (waited_ms < copies->record.update.deadline ||
+		(copies->awaits_host && waited_ms < PREFLIGHT_DEADLINE_MS)) {
 		return false;
 	}
 	explain_overdue(copies, ret_why);
