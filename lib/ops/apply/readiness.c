@@ -165,6 +165,21 @@ static int restart_request(
 		       : blx_service_restart(pass->verdicts.client, name, NULL, error);
 }
 
+/* Returns whether the cluster would start it again by itself, which it does not in a maintenance.
+ * The service of a VM has that mark. */
+static bool is_retried(struct readiness_pass *pass, const char *name, blx_error *error)
+{
+	blx_read_opts opts = {sizeof opts, .consistency = BLX_READ_LINEARIZABLE};
+	blx_record *service = NULL;
+	bool is = blx_record_get(pass->verdicts.client, BLX_RECORD_SERVICE, name, &opts, &service,
+			  error) == 0 &&
+		  blx_record_integer(service, "maintenance") != 1 &&
+		  blx_record_integer(service, "node_maintenance") != 1;
+
+	blx_record_free(service);
+	return is;
+}
+
 /* Of what the run has neither started nor restarted. Its failure may be that of an older
  * definition, or its cause may have gone. So the wait makes a request, and takes its outcome. */
 static void failure_judge(struct readiness_pass *pass, const char *name, const blx_record *record,
@@ -177,7 +192,8 @@ static void failure_judge(struct readiness_pass *pass, const char *name, const b
 	blx_error why = BLX_ERROR_INIT;
 
 	if (has_failed && blx__readiness_is_first(pass, name)) {
-		is_open = restart_request(pass, name, record, &why) == 0;
+		is_open = is_retried(pass, name, &why) &&
+			  restart_request(pass, name, record, &why) == 0;
 		blx__readiness_note_request(pass, name, &why);
 	} else if (json_object_get(pass->requested, name) != NULL) {
 		restart_judge(record, readiness);

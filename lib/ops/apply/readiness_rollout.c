@@ -99,7 +99,8 @@ static struct readiness ended_judge(
 }
 
 /* Of a failed version with no complete one before it. If it had failed before the run, its cause
- * may have gone. So the wait makes a new version, whose state is the outcome. */
+ * may have gone. So the wait makes a new version, whose state is the outcome. That would replace
+ * all copies, so a deployment with a ready copy is only awaited. */
 static struct readiness failed_judge(
 	struct readiness_pass *pass, const json_t *awaited, const json_t *status, bool is_first)
 {
@@ -107,9 +108,15 @@ static struct readiness failed_judge(
 	const char *failure = blx__field_string(status, "failure");
 	bool is_old =
 		json_equal(json_object_get(awaited, "version"), json_object_get(status, "version"));
+	bool serves = blx__has_copy_ready(status);
 	blx_error why = BLX_ERROR_INIT;
 
-	if (is_old && is_first && blx_rollout_restart(pass->verdicts.client, name, 0, &why) == 0) {
+	if (is_old && serves && !blx__has_copy_down(status) &&
+		blx__field_is(status, "waits_for", "Nothing")) {
+		return blx__unready(PATIENCE_LONG, "its version has failed: %s", failure);
+	}
+	if (is_old && is_first && !serves &&
+		blx_rollout_restart(pass->verdicts.client, name, 0, &why) == 0) {
 		return blx__unready(
 			PATIENCE_ALL, "its failed version is being tried again: %s", failure);
 	}
