@@ -478,11 +478,17 @@ static void observe_program(
 	}
 }
 
-/* The host's list forbids the unit, and its manager does not run. No status will ever come. */
+/* The unit's manager does not run, so no status will come. Unless the host's list forbids the unit,
+ * a start waits for that manager; a stop need not, if the start is still untried. */
 static bool has_never_begun(const struct blx__agent_entry *entry)
 {
-	return entry->refused.code == BLX_EPERM && entry->wish.seen != BLX_SERVICE_RUNNING &&
-	       entry->state.set_up == 0 && blx__agent_lacks_manager(entry);
+	const struct blx__agent_wish *wish = &entry->wish;
+	bool is_untried = wish->here && !wish->owned && wish->seen == BLX_SERVICE_UNKNOWN &&
+			  entry->state.start.verb == 0 && entry->state.start.epoch != wish->epoch;
+
+	return (entry->refused.code == BLX_EPERM || is_untried) &&
+	       wish->seen != BLX_SERVICE_RUNNING && entry->state.set_up == 0 &&
+	       blx__agent_lacks_manager(entry);
 }
 
 static void view_of(
