@@ -134,6 +134,7 @@ VERB(cluster_remove, VERB_MEMBER)
 VERB(node_set_address, VERB_CONNECTED)
 {
 	obstacles_warn_of_node(ctx, "address", ctx->args.words[1]); /* while it can be asked */
+	ctx_restart(ctx); /* a member that has moved is silent */
 	CALL(ctx, blx_member_set_address, ctx->args.words[0], ctx->args.words[1], ctx_left_ms(ctx));
 	return print_changed(ctx);
 }

@@ -58,6 +58,7 @@ VERB(svc_migrate, VERB_MEMBER)
 	node = arg_needed(ctx, OPT_TO, " NODE");
 	ctx_connect(ctx);
 	obstacles_warn_of_move(ctx, node, how.replace_disks);
+	ctx_restart(ctx); /* a silent host may have taken all the time */
 	return migrate_by(ctx, &how);
 }
 

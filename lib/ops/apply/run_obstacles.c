@@ -349,6 +349,19 @@ static void note_idle_jobs(struct run *run)
 	}
 }
 
+static void note_unchecked(struct run *run, const json_t *answer)
+{
+	long long count = json_integer_value(json_object_get(answer, "unchecked"));
+
+	if (count > 0) {
+		(void)json_array_append_new(run->notes,
+			json_sprintf(
+				"too many entries change; the hosts have not checked the unit, "
+				"program and user of the last %lld",
+				count));
+	}
+}
+
 int blx__run_find_obstacles(struct run *run)
 {
 	blx_error why = BLX_ERROR_INIT;
@@ -367,6 +380,7 @@ int blx__run_find_obstacles(struct run *run)
 		report_section(run, i, by_name, lists);
 	}
 	report_lists(run, lists);
+	note_unchecked(run, answer);
 	if (answer == NULL && why.code != BLX_ECANCELED) { /* the plan stands nevertheless */
 		(void)json_array_append_new(run->notes, blx__json_escaped(why.message));
 	}

@@ -18,14 +18,18 @@
 #include <stdio.h>
 
 /* A host that has just died must not hold up the caller for long. */
-#define ASK_MS  3000
+#define ASK_MS 3000
 
-#define POLL_MS 10
+/* After one such host, so that several do not add up. */
+#define ASK_AGAIN_MS 300
+
+#define POLL_MS      10
 
 static uint32_t ask_ms(const struct inquiry *inquiry)
 {
-	return inquiry->timeout_ms != 0 && inquiry->timeout_ms < ASK_MS ? inquiry->timeout_ms
-									: ASK_MS;
+	uint32_t ms = inquiry->silent > 0 ? ASK_AGAIN_MS : ASK_MS;
+
+	return inquiry->timeout_ms != 0 && inquiry->timeout_ms < ms ? inquiry->timeout_ms : ms;
 }
 
 static bool is_allowed(const struct subject *subject, size_t node)
@@ -146,6 +150,7 @@ static bool ask_list(struct inquiry *inquiry, size_t node)
 			 : blx__host_list_read(inquiry->client, blx__inquiry_node(inquiry, node),
 				   ask_ms(inquiry), &list, NULL);
 
+	inquiry->silent += rv == BLX_ETIMEOUT;
 	if (rv == 0) {
 		judge_list(inquiry, node, &list);
 		blx__host_list_finish(&list);
@@ -218,6 +223,7 @@ int blx__inquiry_ask(
 		*ret_answer = blx__json_loadb(answer.body, answer.body_len, 0);
 	}
 	blx__answer_finish(&answer);
+	inquiry->silent += rv == BLX_ETIMEOUT;
 	blx__inquiry_note(inquiry, rv == BLX_ECANCELED ? rv : 0);
 	return rv;
 }
@@ -231,11 +237,16 @@ static bool ask_runs(struct inquiry *inquiry, size_t node)
 	size_t count = 0;
 	int rv = 0;
 
-	for (size_t i = 0; i < inquiry->count && count < BLX__PREFLIGHTS_MAX; i++) {
+	for (size_t i = 0; i < inquiry->count; i++) {
 		struct subject *subject = &inquiry->subjects[i];
 
-		if (subject->run != NULL && is_allowed(subject, node) &&
-			json_array_append_new(runs, blx__preflight_run_encode(subject->run)) == 0) {
+		if (subject->run == NULL || !is_allowed(subject, node)) {
+			continue;
+		}
+		if (count == BLX__PREFLIGHTS_MAX) {
+			subject->is_unchecked = inquiry->version >= BLX__FORMAT_PREFLIGHT;
+		} else if (json_array_append_new(runs, blx__preflight_run_encode(subject->run)) ==
+			   0) {
 			asked[count++] = subject;
 		}
 	}
@@ -323,7 +334,9 @@ void blx__obstacles_of_hosts(struct inquiry *inquiry)
 		is_pending[i] = judge_host(inquiry, i) && !ask_runs(inquiry, i);
 		has_pending = has_pending || is_pending[i];
 	}
-	until_ns = blx__until_ns(ask_ms(inquiry));
+	until_ns = blx__until_ns(inquiry->timeout_ms != 0 && inquiry->timeout_ms < ASK_MS
+					 ? inquiry->timeout_ms
+					 : ASK_MS);
 	while (has_pending && inquiry->error.code == 0 && blx__left_ms(until_ns) > POLL_MS) {
 		blx__inquiry_note(inquiry, blx__pause(POLL_MS, NULL));
 		has_pending = false;

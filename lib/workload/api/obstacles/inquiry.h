@@ -40,6 +40,7 @@ struct subject {
 	size_t nodes_needed;            /* SIZE_MAX: each allowed node */
 	bool lacks_names;               /* a constraint names what does not exist */
 	bool lacks_ports;               /* ports.c has named that */
+	bool is_unchecked;              /* a host has not been asked about the run */
 	struct blx__preflight_run *run; /* for the hosts to check; NULL: none */
 	json_t *keys;                   /* by public key: a secret that needs it; may be NULL */
 	uint8_t *standings;             /* for each node of the model; NULL: not judged */
@@ -67,6 +68,7 @@ struct inquiry {
 	json_t *obstacles;
 	json_t *fits;
 	json_t *unasked;
+	size_t silent;   /* hosts that have let a question time out */
 	blx_error error; /* of the first failure, after which nothing is read */
 };
 

@@ -21,17 +21,20 @@ static int64_t amount_of(const struct subject *subject, const char *field)
 	return json_integer_value(json_object_get(subject->definition, field));
 }
 
+/* That reads all services. The capacity that is free now says little about a later start. */
 static bool needs_uses(const struct inquiry *inquiry)
 {
 	bool needs = inquiry->is_of_all;
 
 	for (size_t i = 0; !needs && i < inquiry->count; i++) {
 		const struct subject *subject = &inquiry->subjects[i];
+		bool has_amounts =
+			amount_of(subject, "cpu") > 0 || amount_of(subject, "memory") > 0;
+		bool runs = blx__definition_is_to_run(subject->definition);
 
 		needs = !subject->is_kept &&
-			(amount_of(subject, "cpu") > 0 || amount_of(subject, "memory") > 0 ||
-				json_object_size(json_object_get(subject->definition, "ports")) >
-					0);
+			((has_amounts && runs) || json_object_size(json_object_get(
+							  subject->definition, "ports")) > 0);
 	}
 	return needs;
 }

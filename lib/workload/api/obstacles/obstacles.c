@@ -110,6 +110,16 @@ static void add_messages(struct inquiry *inquiry)
 	}
 }
 
+static json_t *count_unchecked(const struct inquiry *inquiry)
+{
+	json_int_t count = 0;
+
+	for (size_t i = 0; i < inquiry->count; i++) {
+		count += inquiry->subjects[i].is_unchecked;
+	}
+	return json_integer(count);
+}
+
 /* NULL: see inquiry->error. */
 static char *answer(struct inquiry *inquiry)
 {
@@ -121,6 +131,8 @@ static char *answer(struct inquiry *inquiry)
 		inquiry->service != NULL) {
 		judge(inquiry);
 		add_messages(inquiry);
+		blx__inquiry_note_json(
+			inquiry, json_object_set_new(root, "unchecked", count_unchecked(inquiry)));
 		text = inquiry->error.code == 0 ? blx__json_text(root, JSON_COMPACT) : NULL;
 	}
 	blx__inquiry_note(inquiry, text == NULL ? BLX_ENOMEM : 0);

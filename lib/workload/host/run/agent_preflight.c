@@ -14,6 +14,9 @@
 /* A manager that is silent for this long says nothing against the run. */
 #define SILENT_NS (2 * BLX__NS_PER_S)
 
+/* Likewise one that cannot be reached, such as that of a user who is not logged in. */
+#define LOST_NS   (BLX__NS_PER_S / 10)
+
 #define UNUSED_NS (3 * BLX__NS_PER_S)
 
 /* A refused watch tells of no change, so its result counts only for this long. */
@@ -29,6 +32,7 @@ struct probe {
 	struct blx__unit_watch watch;
 	bool is_watching;
 	bool is_known; /* load is valid */
+	bool is_lost;  /* by its last status */
 	int load;
 	blx_error refused;
 	uint64_t begun_ns;
@@ -72,7 +76,8 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 {
 	struct probe *probe = watch->data;
 
-	probe->is_known = status->active != BLX_UNIT_LOST;
+	probe->is_lost = status->active == BLX_UNIT_LOST;
+	probe->is_known = !probe->is_lost;
 	probe->load = status->load;
 	probe_notify(probe);
 }
@@ -226,7 +231,7 @@ bool blx__agent_preflight(
 	if (probe != NULL) {
 		probe->used_ns = now_ns;
 		if (probe->is_watching && !probe->is_known &&
-			now_ns < probe->begun_ns + SILENT_NS) {
+			now_ns < probe->begun_ns + (probe->is_lost ? LOST_NS : SILENT_NS)) {
 			return false;
 		}
 	}
