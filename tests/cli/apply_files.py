@@ -257,6 +257,13 @@ class Undone(Applying):
             self.assertIn(f"deployment app: after: its start waits for db, which {advice}", done.err)
         self.apply(f"services: {{{app}, db: {{cpu: 0.5}}}}", "--prune", "--dry-run", "--strict")
 
+    def test_a_job_is_named_if_only_its_script_changes(self):
+        site = "{files: {sql: {content: %s}}, jobs: {schema: {command: [/bin/%s], files: {sql: /:files/sql}}}}"
+        self.assertNotIn("starts no run", self.apply(site % ("one", "true")).err)
+        self.assertIn('job schema: its changed file starts no run; for one, use "blixard job run schema"',
+                      self.apply(site % ("two", "true"), "--dry-run", "--strict").err)
+        self.assertNotIn("starts no run", self.apply(site % ("two", "sh"), "--dry-run").err)
+
     def test_the_wait_tells_a_timeout_from_what_cannot_come(self):
         site = "services: {web: {wanted: running, shared: true}, idle: {}}"
         self.assertNotIn("not_ready", self.result(site, "--wait", "--dry-run"))

@@ -96,8 +96,67 @@ echo 'services: {needy: {command: [/bin/sleep, 9d], wanted: running, files: {con
 expect 1 "there is no file /:files/late" blx apply "$dir/late.yaml" --wait
 blx kv put /:files/late here
 expect 0 "" blx apply "$dir/late.yaml" --wait
+
+echo "-- the wait restarts an earlier failure once, but never in a maintenance"
+echo 'services: {broken: {command: [/bin/false], wanted: running, on: n1, failures_max: 100}}' >"$dir/broken.yaml"
+has_failed() { [ "$(field 1 broken seen)" = Failed ]; }
+restarts() { field 1 broken 'restart // 0'; }
+expect 1 "service broken is not ready: " blx apply "$dir/broken.yaml" --wait
+same "$(restarts)" 0
+until_true 20 has_failed
+expect 1 "service broken is not ready: " blx apply "$dir/broken.yaml" --wait
+same "$(restarts)" 1
+blx svc maintenance broken on
+until_true 20 has_failed
+! blx apply "$dir/broken.yaml" --wait --timeout 2s || fail "a failed service is ready"
+same "$(restarts)" 1
+blx svc maintenance broken off
+expect 0 "" blx stop broken --wait
+expect 0 "" blx svc rm broken
+
+echo "-- a change names what it overbooks, an address that a host lacks, and what is not checked"
+expect 0 "stop and start it, so that it gets another node" blx svc set needy --memory 900TiB
+diagnosed "are reserved there" blx
 expect 0 "" blx stop needy --wait
 expect 0 "" blx svc rm needy
+expect 0 "n2: has no interface with the address 10.79.0.22" blx node label n2 service-address=10.79.0.22
+blx node label n2 service-address=10.79.0.2
+jq -n '{services: ([range(66) | {"s\(.)": {command: ["/bin/true"]}}] | add)}' >"$dir/many.json"
+expect 0 "have not checked the unit, program and user of the last 2" blx apply "$dir/many.json" --dry-run
+
+echo "-- each-node names a host that it skips"
+printf '[Service]\nExecStart=/bin/sleep infinity\n' >"$dir/h1/units/rare.service"
+host_in 1 systemctl daemon-reload
+expect 0 "n2, n3: " blx deploy define rare --copies each-node --unit rare.service
+has_skipped() { [ "$(blx deploy status rare -o json | jq -r '[.skipped_nodes[].node] | join(" ")')" = "n2 n3" ]; }
+until_true 20 has_skipped
+expect 0 "" blx stop rare --wait
+expect 0 "" blx deploy rm rare
+
+echo "-- the wait replaces no ready copy of a first version that has failed elsewhere"
+for i in 2 3; do
+	printf '[Service]\nExecStart=/bin/false\n' >"$dir/h$i/units/half.service"
+	host_in "$i" systemctl daemon-reload
+done
+cp "$dir/h1/units/"{rare,half}.service
+host_in 1 systemctl daemon-reload
+echo 'services: {half: {unit: half.service, copies: each-node, failures_max: 1, update: {shutdown_delay: 0s}}}' >"$dir/half.yaml"
+expect 0 "" blx apply "$dir/half.yaml"
+half() { blx deploy status half --consistent -o json | jq -r '"\(.rollout) \(.version) \(.ready)"' || true; }
+serves_failed() { [[ $(half) == "Failed 1 "[1-3] ]]; }
+until_true 30 serves_failed
+! blx apply "$dir/half.yaml" --wait --timeout 1s || fail "a failed version is ready"
+serves_failed || fail "$(half)"
+expect 0 "" blx stop half --wait
+expect 0 "" blx deploy rm half
+
+echo "-- a service whose manager does not run can be stopped"
+blx svc define absent --manager user:4242 --on n1 -- /bin/sleep 9d
+blx svc start absent
+is_placed() { [ "$(field 1 absent owner)" = n1 ]; }
+until_true 20 is_placed
+expect 0 "" blx stop absent --wait
+expect 0 "" blx svc rm absent
 
 echo "-- a crash just after the start ends it"
 echo "services: {brief: {wanted: running, command: [/bin/sh, -c, 'sleep 0.5; exit 1']}}" >"$dir/brief.yaml"
@@ -196,4 +255,7 @@ echo "-- it also waits for a stop"
 edit '/other:/s/running/stopped/; /www:/s/copies/wanted: stopped, &/'
 expect 0 "" apply --wait
 for i in 1 2 3; do same "$(host_unit_is "$i" front.service) $(host_unit_is "$i" plain.service)" "inactive inactive"; done
+
+echo "-- a mistyped address of a member is named"
+expect 0 "n2: has no interface with the address 10.79.0.22" blx node set-address n2 10.79.0.22:7000
 echo OK
