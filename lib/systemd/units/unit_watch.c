@@ -517,11 +517,13 @@ static void fence_set(const struct blx__watched *watched)
 	}
 }
 
+/* A watch whose reads are deferred still has the status from before the start. */
 static bool is_known_down(const struct blx__watched *watched)
 {
 	const blx_unit_status *status = &watched->read.status;
 
-	return !watched->reading && blx__list_empty(&watched->turn) && !status->job &&
+	return !watched->reading && !watched->is_deferred && blx__list_empty(&watched->turn) &&
+	       !status->job &&
 	       (status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED) &&
 	       blx__bus_get(watched->manager->bus) != NULL &&
 	       !blx__unit_has_call(watched->manager, watched->watch->unit);

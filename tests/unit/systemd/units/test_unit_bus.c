@@ -7,6 +7,7 @@
 #include "core/os/uv_env.h"
 #include "support/scratch.h"
 #include "support/test.h"
+#include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_impl.h"
 
@@ -915,6 +916,33 @@ Test(unit_bus, one_with_files_of_its_own_has_the_gate_outside, .init = begin, .f
 	run_loop();
 	cr_assert_not_null(strstr(drop_in(), "\nRequires=blixard-gate@%n.service\n"));
 	units->ops->unwatch(units, &gated);
+}
+
+/* The hold may lose a unit just after its start, while the watch has not read it again. */
+Test(unit_bus, one_that_has_just_started_stays_on_the_fence_list, .init = begin, .fini = end)
+{
+	struct blx__unit_setup setup = {.service = "web",
+		.node = "n1",
+		.epoch = 5,
+		.stop_timeout_ms = 700,
+		.exclusive = true};
+	struct blx__unit_watch command = {.manager = "",
+		.unit = "web.service",
+		.program = "/bin/sh",
+		.exclusive = true,
+		.stop_timeout_ms = 700,
+		.changed = on_changed};
+	char list[256];
+	uint64_t stop_ns;
+
+	script.active = "inactive";
+	cr_assert_eq(units->ops->watch(units, &command, NULL), 0);
+	run_loop();
+	script.active = "active";
+	cr_assert_eq(perform_with(BLX_UNIT_START, &setup, 5000), 0, "%s", told.message);
+	units->ops->unwatch(units, &command);
+	cr_assert(blx__fence_list_dir(run, "system", list, sizeof list));
+	cr_assert(blx__fence_list_get(list, "web.service", &stop_ns));
 }
 
 /* systemd would say that it has stopped while a part of it runs. */
