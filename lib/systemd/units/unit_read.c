@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/assert.h"
 #include "store/record/service/command_escape.h"
+#include "systemd/units/gate_exit.h"
 #include "systemd/units/parts/list.h"
 #include "systemd/units/start_permit.h"
 #include "systemd/units/unit_absent.h"
@@ -446,9 +447,16 @@ static int take_mounts(struct blx__unit_read *read, sd_bus_message *m, const cha
 	return rv < 0 ? rv : sd_bus_message_exit_container(m);
 }
 
-/* Reads "SuccessExitStatus": exit codes, then signals. It also applies to ExecCondition=, and the
- * gate refuses by exit code 1. The permit does not cover that: from version 254 on, systemd tests
- * no conditions at an automatic restart. */
+/* The gate refuses by 1, and a second run by its own code. The loader exits with 127 if a library
+ * is missing, and systemd with 203 if the program is, as blixard-gate is after a downgrade. */
+static bool is_code_of_gate(int code)
+{
+	return code == 1 || code == BLX__GATE_EXIT_REPEATED || code == 127 || code == 203;
+}
+
+/* Reads "SuccessExitStatus": exit codes, then signals. It also applies to ExecCondition=. The
+ * permit does not cover that: from version 254 on, systemd tests no conditions at an automatic
+ * restart. */
 static int take_successes(struct blx__unit_read *read, sd_bus_message *m)
 {
 	int code;
@@ -457,7 +465,7 @@ static int take_successes(struct blx__unit_read *read, sd_bus_message *m)
 	rv = rv < 0 ? rv : sd_bus_message_enter_container(m, 'r', "aiai");
 	rv = rv < 0 ? rv : sd_bus_message_enter_container(m, 'a', "i");
 	while (rv > 0 && (rv = sd_bus_message_read(m, "i", &code)) > 0) {
-		read->facts.walled = read->facts.walled || code == 1;
+		read->facts.walled = read->facts.walled || is_code_of_gate(code);
 	}
 	rv = rv < 0 ? rv : sd_bus_message_exit_container(m);
 	rv = rv < 0 ? rv : sd_bus_message_skip(m, "ai");

@@ -46,6 +46,7 @@ static struct {
 	const char *id; /* its first name */
 	bool triggers;  /* it has a socket that failed, and a timer that did not */
 	bool walled;    /* it has files of its own */
+	int success;    /* its SuccessExitStatus= */
 	const char *kill_mode;
 	uint64_t tried;           /* when its conditions were looked at */
 	int gate;                 /* what the gate exits with */
@@ -123,6 +124,9 @@ static int reply_service(sd_bus_message *m)
 			    : sd_bus_message_append(reply, "{sv}", "BindPaths", "a(ssbt)", 1, "/a",
 				      "/b", 0, UINT64_C(0));
 	}
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(
+			      reply, "{sv}", "SuccessExitStatus", "(aiai)", 1, script.success, 0);
 	rv = rv < 0 ? rv : sd_bus_message_append(reply, "{sv}", "KillMode", "s", script.kill_mode);
 	rv = rv < 0 ? rv
 		    : sd_bus_message_append(reply, "{sv}", "TimeoutStopUSec", "t",
@@ -916,6 +920,20 @@ Test(unit_bus, one_with_files_of_its_own_has_the_gate_outside, .init = begin, .f
 	run_loop();
 	cr_assert_not_null(strstr(drop_in(), "\nRequires=blixard-gate@%n.service\n"));
 	units->ops->unwatch(units, &gated);
+}
+
+Test(unit_bus, no_exit_code_of_the_gate_counts_as_success, .init = begin, .fini = end)
+{
+	static const int codes[] = {143, 1, 127, 203, 255};
+	struct blx__unit_setup setup = {
+		.service = "web", .node = "n1", .epoch = 5, .exclusive = true};
+
+	connect_it();
+	for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
+		script.success = codes[i];
+		cr_assert_eq(perform_with(BLX_UNIT_START, &setup, 5000), 0, "%s", told.message);
+		cr_assert_eq(strstr(drop_in(), "ExecCondition=") == NULL, i > 0, "%d", codes[i]);
+	}
 }
 
 /* The hold may lose a unit just after its start, while the watch has not read it again. */
