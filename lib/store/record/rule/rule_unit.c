@@ -5,59 +5,11 @@
 #include "core/base/format.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/deployment/deployment.h"
-#include "store/record/service/on_node.h"
 #include "store/record/service/unit_of.h"
 #include "store/record/service/unit_user.h"
 
 #include <stdio.h>
 #include <string.h>
-
-#define SERVICES_DIR ":services"
-
-/* Sets what all units that collide with this one begin with. */
-static void stem_of(const char *unit, char ret_stem[BLX_UNIT_NAME_SIZE])
-{
-	char *suffix;
-
-	(void)blx__unit_family(unit, ret_stem);
-	suffix = strrchr(ret_stem, '.');
-	if (suffix != NULL) {
-		*suffix = '\0';
-	}
-}
-
-/* Skips decoding a record that neither names such a unit, nor has it by its own name. */
-static bool may_collide(const struct blx__item *item, const char *name, const char *stem)
-{
-	return strstr(stem, name) != NULL || strncmp(name, stem, strlen(stem)) == 0 ||
-	       blx__record_may_name(item, stem);
-}
-
-/* Finds the first record of the directory that collides. BLX_ENOENT, BLX_ENOMEM. */
-static int find_rival(const struct blx__tree *tree, const char *dir,
-	const struct blx__unit_user *own, struct blx__unit_user *ret_rival)
-{
-	struct blx__cursor cursor;
-	const struct blx__item *item =
-		blx__cursor_seek(&cursor, tree, (const uint8_t *)dir, strlen(dir));
-	char stem[BLX_UNIT_NAME_SIZE];
-
-	stem_of(own->unit, stem);
-	for (; blx__item_begins(item, dir, strlen(dir)); item = blx__cursor_next(&cursor)) {
-		int rv;
-
-		if (!blx__unit_user_identify(item, ret_rival) ||
-			strcmp(ret_rival->name, own->name) == 0 ||
-			!may_collide(item, ret_rival->name, stem)) {
-			continue;
-		}
-		rv = blx__unit_user_read(item, ret_rival);
-		if (rv == BLX_ENOMEM || (rv == 0 && blx__unit_users_collide(own, ret_rival))) {
-			return rv;
-		}
-	}
-	return BLX_ENOENT;
-}
 
 static int refuse(const struct change *change, const struct blx__unit_user *own,
 	const struct blx__unit_user *rival)
@@ -79,14 +31,14 @@ static int check_rivals(const struct change *change, const struct blx__unit_user
 	int rv = BLX_ENOENT;
 
 	if (units == NULL || blx__unit_filter_deployments_may_have(units, own->unit)) {
-		rv = find_rival(change->tree, BLX__DEPLOYMENTS_DIR, own, &rival);
+		rv = blx__unit_rival_find(change->tree, BLX__DEPLOYMENTS_DIR, own, &rival);
 	}
 	if (own->is_deployment && units != NULL) {
 		blx__unit_filter_note_deployment(units, own->unit);
 	}
 	if (rv == BLX_ENOENT && own->is_deployment &&
 		(units == NULL || blx__unit_filter_services_may_have(units, own->unit))) {
-		rv = find_rival(change->tree, SERVICES_DIR, own, &rival);
+		rv = blx__unit_rival_find(change->tree, BLX__UNIT_USERS_SERVICES, own, &rival);
 	}
 	if (rv != 0) {
 		return rv == BLX_ENOENT ? 0 : rv;

@@ -5,6 +5,7 @@
 #include "store/kv/path.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/deployment/deployment.h"
+#include "store/record/service/on_node.h"
 #include "store/record/service/unit_of.h"
 
 #include <stdio.h>
@@ -100,4 +101,48 @@ bool blx__unit_users_collide(const struct blx__unit_user *a, const struct blx__u
 {
 	return blx__manager_may_be(a->manager, b->manager) &&
 	       (strcmp(a->unit, b->unit) == 0 || is_of_family(a, b) || is_of_family(b, a));
+}
+
+/* Sets what all units that collide with this one begin with. */
+static void stem_of(const char *unit, char ret_stem[BLX_UNIT_NAME_SIZE])
+{
+	char *suffix;
+
+	(void)blx__unit_family(unit, ret_stem);
+	suffix = strrchr(ret_stem, '.');
+	if (suffix != NULL) {
+		*suffix = '\0';
+	}
+}
+
+/* Skips decoding a record that neither names such a unit, nor has it by its own name. */
+static bool may_collide(const struct blx__item *item, const char *name, const char *stem)
+{
+	return strstr(stem, name) != NULL || strncmp(name, stem, strlen(stem)) == 0 ||
+	       blx__record_may_name(item, stem);
+}
+
+int blx__unit_rival_find(const struct blx__tree *tree, const char *dir,
+	const struct blx__unit_user *own, struct blx__unit_user *ret_rival)
+{
+	struct blx__cursor cursor;
+	const struct blx__item *item =
+		blx__cursor_seek(&cursor, tree, (const uint8_t *)dir, strlen(dir));
+	char stem[BLX_UNIT_NAME_SIZE];
+
+	stem_of(own->unit, stem);
+	for (; blx__item_begins(item, dir, strlen(dir)); item = blx__cursor_next(&cursor)) {
+		int rv;
+
+		if (!blx__unit_user_identify(item, ret_rival) ||
+			strcmp(ret_rival->name, own->name) == 0 ||
+			!may_collide(item, ret_rival->name, stem)) {
+			continue;
+		}
+		rv = blx__unit_user_read(item, ret_rival);
+		if (rv == BLX_ENOMEM || (rv == 0 && blx__unit_users_collide(own, ret_rival))) {
+			return rv;
+		}
+	}
+	return BLX_ENOENT;
 }

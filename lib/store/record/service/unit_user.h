@@ -28,4 +28,11 @@ int blx__unit_user_read(const struct blx__item *item, struct blx__unit_user *use
 /* Returns whether the two would run the same unit, now or after a rollout. */
 bool blx__unit_users_collide(const struct blx__unit_user *a, const struct blx__unit_user *b);
 
+#define BLX__UNIT_USERS_SERVICES ":services"
+
+/* Finds the first record that collides and has another name. dir is the above, or
+ * BLX__DEPLOYMENTS_DIR. BLX_ENOENT, BLX_ENOMEM. */
+int blx__unit_rival_find(const struct blx__tree *tree, const char *dir,
+	const struct blx__unit_user *own, struct blx__unit_user *ret_rival);
+
 #endif
