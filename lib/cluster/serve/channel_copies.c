@@ -6,6 +6,7 @@
 #include "store/record/deployment/copy.h"
 #include "store/record/deployment/deployment.h"
 #include "store/record/service/unit_of.h"
+#include "store/record/service/unit_user.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -14,6 +15,8 @@
 struct search {
 	char name[BLX_NAME_SIZE]; /* of the deployment */
 	unsigned number;          /* of the copy; 0: all */
+	const char *present;      /* the unit of that copy; "": it has no record */
+	struct blx__image *image; /* owned */
 	struct blx__deployment record;
 	struct blx__service copy;                                /* scratch */
 	char manager[sizeof((struct blx__service *)0)->manager]; /* of the newest version */
@@ -50,6 +53,29 @@ static bool take_name(struct search *search, const char *name)
 	return name[len] == '\0' || (number != 0 && strcmp(again, name) == 0);
 }
 
+/* Only the last version reserves its unit. Another service or deployment may have taken that of an
+ * earlier one, and the right to read those logs is then another. Returns 0 if one has, BLX_ENOENT,
+ * or BLX_ENOMEM. */
+static int find_rival(const struct search *search, const struct blx__version *version,
+	const char family[BLX_UNIT_NAME_SIZE])
+{
+	const struct blx__tree *tree = blx__image_tree(search->image);
+	struct blx__unit_user own = {.is_deployment = search->number == 0};
+	struct blx__unit_user rival;
+	int rv;
+
+	if (own.is_deployment ? version == blx__deployment_target(&search->record)
+			      : strcmp(family, search->present) == 0) {
+		return BLX_ENOENT;
+	}
+	memcpy(own.name, search->name, sizeof own.name);
+	memcpy(own.unit, family, sizeof own.unit);
+	memcpy(own.manager, search->copy.manager, sizeof own.manager);
+	rv = blx__unit_rival_find(tree, BLX__DEPLOYMENTS_DIR, &own, &rival);
+	return rv == BLX_ENOENT ? blx__unit_rival_find(tree, BLX__UNIT_USERS_SERVICES, &own, &rival)
+				: rv;
+}
+
 /* A unit that no number changes stands for itself, also if its name ends with a number. */
 static int add_version(struct search *search, const struct blx__version *version, blx_error *error)
 {
@@ -78,6 +104,10 @@ static int add_version(struct search *search, const struct blx__version *version
 			return 0;
 		}
 	}
+	rv = find_rival(search, version, family);
+	if (rv != BLX_ENOENT) {
+		return rv;
+	}
 	return json_array_append_new(search->families, json_string(family)) == 0 ? 0 : BLX_ENOMEM;
 }
 
@@ -96,7 +126,7 @@ static int add_versions(struct search *search, int kind, blx_error *error)
 }
 
 int blx__channel_copies_select(struct blx__catalog *catalog, int kind, const char *name,
-	json_t **ret_fields, blx_error *error)
+	const char *present, json_t **ret_fields, blx_error *error)
 {
 	BLX__CLEANUP_FREE struct search *search = blx__calloc(1, sizeof *search);
 	const struct blx__item *item;
@@ -115,7 +145,10 @@ int blx__channel_copies_select(struct blx__catalog *catalog, int kind, const cha
 		return rv;
 	}
 	search->families = json_array();
-	rv = add_versions(search, kind, error);
+	search->present = present;
+	search->image = blx__catalog_pin(catalog);
+	rv = search->image != NULL ? add_versions(search, kind, error) : BLX_ENOMEM;
+	blx__image_unref(search->image);
 	fields = rv == 0 ? json_pack("{s:O, s:s}", "families", search->families, "manager",
 				   search->manager)
 			 : NULL;

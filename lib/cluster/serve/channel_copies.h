@@ -14,10 +14,10 @@
 bool blx__channel_names_deployment(struct blx__catalog *catalog, const char *name);
 
 /* Returns the fields "families" and "manager" of the helper's request. kind is BLX_RECORD_SERVICE
- * or BLX_RECORD_VM. BLX_ENOENT, which leaves the error as it is: no deployment of that kind has the
- * name or the copy.
- */
+ * or BLX_RECORD_VM. present is the unit of the copy, or "" if that has no record. Units that now
+ * belong to another service or deployment are left out. BLX_ENOENT, which leaves the error as it
+ * is: no deployment of that kind has the name or the copy, or no unit is left. */
 int blx__channel_copies_select(struct blx__catalog *catalog, int kind, const char *name,
-	json_t **ret_fields, blx_error *error);
+	const char *present, json_t **ret_fields, blx_error *error);
 
 #endif

@@ -55,7 +55,18 @@ static int add_logs(json_t *request, const struct blx__channel_spec *spec, json_
 					      (spec->flags & BLX__CHANNEL_JSON) != 0));
 }
 
-/* Earlier copies of the same name may have had other units. */
+/* Earlier copies of the same name may have had other units. One request has one manager, and under
+ * another manager their names would be those of other units. copies may be NULL. */
+static bool has_other_units(const json_t *copies, const struct blx__service *service)
+{
+	const json_t *families = json_object_get(copies, "families");
+	const char *first = json_string_value(json_array_get(families, 0));
+	const char *manager = json_string_value(json_object_get(copies, "manager"));
+
+	return first != NULL && manager != NULL && blx__manager_is(manager, service->manager) &&
+	       (json_array_size(families) > 1 || strcmp(first, service->unit) != 0);
+}
+
 static int add_service_logs(const struct source *source, json_t *request, blx_error *error)
 {
 	const struct blx__service *service = source->record;
@@ -67,7 +78,7 @@ static int add_service_logs(const struct source *source, json_t *request, blx_er
 			       : blx__error_set(error, BLX_ECONFLICT, "the service has no unit");
 	}
 	units = json_pack("{s:s, s:s}", "unit", service->unit, "manager", service->manager);
-	if (json_array_size(json_object_get(source->copies, "families")) > 1 &&
+	if (has_other_units(source->copies, service) &&
 		json_object_update_missing(units, source->copies) != 0) {
 		json_decref(units);
 		return BLX_ENOMEM;
@@ -393,10 +404,11 @@ static int compose_of_record(struct blx__group *group, const struct blx__channel
 	if (rv == 0 && spec->kind == BLX__CHANNEL_SERVICE_LOGS && blx__service_is_copy(record)) {
 		/* Without an answer, the logs are those of its present unit. */
 		(void)blx__channel_copies_select(blx__group_info(group)->catalog,
-			BLX_RECORD_SERVICE, spec->name, &source.copies, NULL);
+			BLX_RECORD_SERVICE, spec->name, ((const struct blx__service *)record)->unit,
+			&source.copies, NULL);
 	} else if (rv == BLX_ENOENT && kinds[spec->kind].row.is_of_logs) {
 		rv = blx__channel_copies_select(blx__group_info(group)->catalog,
-			kinds[spec->kind].record, spec->name, &source.copies, error);
+			kinds[spec->kind].record, spec->name, "", &source.copies, error);
 		if (rv == 0 && error != NULL) {
 			*error = (blx_error)BLX_ERROR_INIT;
 		}

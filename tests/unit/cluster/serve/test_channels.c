@@ -305,6 +305,33 @@ Test(channels, the_versions_name_the_units_of_removed_copies, .init = begin, .fi
 	cr_assert_eq(OPEN(3, SERVICE_LOGS, "other.1"), BLX_ENOENT);
 }
 
+Test(channels, a_former_unit_that_another_has_taken_is_not_read, .init = begin, .fini = end)
+{
+	put_deployment();
+	put("/:services/cache", "{\"state\":\"Stopped\",\"unit\":\"redis@6379.service\"}");
+	put("/:services/billing", "{\"state\":\"Stopped\",\"unit\":\"old@77.service\"}");
+
+	cr_assert_eq(OPEN(1, SERVICE_LOGS, "app.77"), 0);
+	cr_assert(has_heard(
+		"{\"verb\":\"logs\",\"name\":\"app.77\",\"families\":[\"app.77.service\"],"
+		"\"manager\":\"\",\"lines\":0,\"age_ms\":0,\"follow\":false,\"json\":false}\n"));
+	cr_assert_eq(OPEN(2, SERVICE_LOGS, "app.1"), 0);
+	cr_assert(has_heard("{\"verb\":\"logs\",\"name\":\"app.1\",\"families\":[\"app.1.service\","
+			    "\"old@1.service\"],\"manager\":\"\",\"lines\":0,\"age_ms\":0,"
+			    "\"follow\":false,\"json\":false}\n"));
+	cr_assert_eq(OPEN(3, SERVICE_LOGS, "app"), 0);
+	cr_assert(has_heard(
+		"{\"verb\":\"logs\",\"name\":\"app\",\"families\":[\"app..service\"],"
+		"\"manager\":\"\",\"lines\":0,\"age_ms\":0,\"follow\":false,\"json\":false}\n"));
+
+	put("/:services/app.2", "{\"state\":\"Stopped\",\"unit\":\"mine.service\",\"manager\":"
+				"\"user:1000\",\"copy_of\":\"app\",\"copy_digest\":1}");
+	cr_assert_eq(OPEN(4, SERVICE_LOGS, "app.2"), 0);
+	cr_assert(has_heard("{\"verb\":\"logs\",\"name\":\"app.2\",\"unit\":\"mine.service\","
+			    "\"manager\":\"user:1000\",\"lines\":0,\"age_ms\":0,\"follow\":false,"
+			    "\"json\":false}\n"));
+}
+
 Test(channels, all_copies_at_once_need_the_right_at_all_services, .init = begin, .fini = end)
 {
 	put_deployment();
