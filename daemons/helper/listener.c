@@ -2,11 +2,13 @@
 #include "listener.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -24,6 +26,35 @@ bool listener_is_given(void)
 	       is_listening != 0;
 }
 
+struct program {
+	char path[PATH_MAX]; /* "": not known */
+	struct stat status;  /* when this process began */
+};
+
+static void program_find(struct program *ret_program)
+{
+	*ret_program = (struct program){.path = ""};
+	if (readlink("/proc/self/exe", ret_program->path, PATH_MAX - 1) < 0 ||
+		stat(ret_program->path, &ret_program->status) != 0) {
+		ret_program->path[0] = '\0';
+	}
+}
+
+/* A helper that is in use never ends, and an old one may not understand the member or the host's
+ * list. The new program keeps the children, and takes the connection that waits. */
+static void program_renew(const struct program *program, char **argv, const sigset_t *unblocked)
+{
+	struct stat now;
+	sigset_t blocked;
+
+	if (stat(program->path, &now) == 0 &&
+		(now.st_dev != program->status.st_dev || now.st_ino != program->status.st_ino)) {
+		(void)sigprocmask(SIG_SETMASK, unblocked, &blocked);
+		(void)execv(program->path, argv);
+		(void)sigprocmask(SIG_SETMASK, &blocked, NULL);
+	}
+}
+
 /* It only interrupts the wait, so that the child is reaped. */
 static void on_child(int number)
 {
@@ -37,18 +68,20 @@ static bool wait_for_connection(size_t children, const sigset_t *unblocked)
 	struct timespec idle = {.tv_sec = IDLE_MS / 1000};
 	int rv = ppoll(&in, 1, &idle, unblocked);
 
-	if (rv == 0 && children == 0) {
+	if (rv == 0 && children == 0 && waitpid(-1, NULL, WNOHANG) < 0) {
 		exit(EXIT_SUCCESS);
 	}
 	return rv > 0;
 }
 
-void listener_fork(void)
+void listener_fork(char **argv)
 {
-	size_t children = 0;
+	size_t children = 0; /* without those from before program_renew() */
+	struct program program;
 	sigset_t unblocked;
 	sigset_t child;
 
+	program_find(&program);
 	(void)sigemptyset(&child);
 	(void)sigaddset(&child, SIGCHLD);
 	(void)sigprocmask(SIG_BLOCK, &child, &unblocked);
@@ -57,12 +90,13 @@ void listener_fork(void)
 		pid_t pid;
 		int fd;
 
-		while (children > 0 && waitpid(-1, NULL, WNOHANG) > 0) {
-			children--;
+		while (waitpid(-1, NULL, WNOHANG) > 0) {
+			children -= children > 0;
 		}
 		if (!wait_for_connection(children, &unblocked)) {
 			continue;
 		}
+		program_renew(&program, argv, &unblocked);
 		fd = accept4(STDIN_FILENO, NULL, NULL, SOCK_CLOEXEC);
 		if (fd < 0 && errno != EAGAIN && errno != ECONNABORTED && errno != EINTR) {
 			perror("blixard-helper: accept a connection");

@@ -12,7 +12,8 @@
 bool listener_is_given(void);
 
 /* Returns only in a child, whose standard input and output are then a connection. The parent exits
- * when it has no child and has had no connection for an hour. */
-void listener_fork(void);
+ * when it has no child and has had no connection for an hour. If its program is replaced, it
+ * executes the new one with argv. */
+void listener_fork(char **argv);
 
 #endif

@@ -66,14 +66,14 @@ static int print_help(FILE *to, int code)
 }
 
 /* A refused request of a connection is no failure of the unit. line may be NULL. */
-static int serve(const struct mode *mode, const char *dir, const char *line)
+static int serve(const struct mode *mode, const char *dir, const char *line, char **argv)
 {
 	struct request request;
 	int rv;
 
 	if (mode->serve == logs_serve && line == NULL && listener_is_given()) {
 		(void)logs_try_journalctl();
-		listener_fork();
+		listener_fork(argv);
 	}
 	(void)signal(SIGPIPE, SIG_IGN);
 	rv = line != NULL ? request_parse(&request, line, STDOUT_FILENO)
@@ -123,7 +123,7 @@ int main(int argc, char **argv)
 	}
 	for (size_t i = 0; i < MODES_COUNT && optind == argc - 1; i++) {
 		if (strcmp(argv[optind], modes[i].name) == 0) {
-			return serve(&modes[i], dir, line);
+			return serve(&modes[i], dir, line, argv);
 		}
 	}
 	return print_help(stderr, EXIT_USAGE);

@@ -68,7 +68,7 @@ systemd-sysusers %{_sysusersdir}/blixard.conf && systemd-tmpfiles --create %{_tm
 
 # Services of the cluster run on while the member is restarted.
 %postun -n blixard
-%systemd_postun_with_restart blixard-agentd.service blixard.service
+%systemd_postun_with_restart blixard-agentd.service blixard.service blixard-logs.socket
 
 %files
 %license LICENSE
