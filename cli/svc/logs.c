@@ -236,8 +236,8 @@ VERB(logs, VERB_MEMBER | VERB_LONG)
 {
 	struct logs_query query = take_query(ctx);
 
-	query.kind = is_removed_copy(ctx, query.name) ? KIND_SERVICE
-						      : (int)(kind_of_argument(ctx) - name_kinds);
+	query.is_removed = is_removed_copy(ctx, query.name);
+	query.kind = query.is_removed ? KIND_SERVICE : (int)(kind_of_argument(ctx) - name_kinds);
 	return print_merged(ctx, &query);
 }
 
@@ -276,6 +276,7 @@ static int print_logs(struct ctx *ctx)
 	}
 	if (kind == BLX_RECORD_SERVICE && query.opts.node == NULL &&
 		is_removed_copy(ctx, query.name)) {
+		query.is_removed = true;
 		return print_merged(ctx, &query);
 	}
 	rv = TRY(

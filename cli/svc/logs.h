@@ -12,6 +12,7 @@ struct logs_query {
 	blx_logs_opts opts; /* age_ms is that of --since when the command began */
 	int64_t since_ms;   /* --since as a time since 1970; 0: it is not given */
 	bool is_since_time; /* it was given as a time, and not as a duration */
+	bool is_removed;    /* the name is that of a copy without a record */
 	bool is_by_copy;    /* of a deployment: no node is asked for all its copies at once */
 };
 
@@ -30,8 +31,9 @@ int logs_sources(const struct ctx *ctx, const struct logs_query *query, bool wit
 /* Not an exit code: no node has a helper for logs, and nothing is printed. ctx->error says so. */
 #define LOGS_NO_HELPER (-1)
 
-/* Likewise: only former nodes were asked and have no entry, or a node has refused a whole source.
- * Its member may be of release 0.3, or the subject may have the right only for some services. */
+/* Likewise: there is no source, or only removed copies were looked for and no entry was found, or a
+ * node has refused a whole source. Its member may be of release 0.3, or the subject may have the
+ * right only for some services. */
 #define LOGS_NOTHING (-2)
 
 /* Returns the deployment of which a copy could have that name; false: it is no name of a copy. */

@@ -537,7 +537,10 @@ static bool is_final(int code)
 
 static bool merge_has_nothing(const struct merge *merge)
 {
-	bool has_only_former = (merge->query->opts.flags & BLX_LOGS_FOLLOW) == 0;
+	const struct logs_query *query = merge->query;
+	bool has_only_former =
+		(query->opts.flags & BLX_LOGS_FOLLOW) == 0 &&
+		(merge->sources == NULL || query->kind == KIND_DEPLOYMENT || query->is_removed);
 
 	for (const struct source *source = merge->sources; source != NULL; source = source->next) {
 		int code = source->error.code;

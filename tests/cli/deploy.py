@@ -131,6 +131,10 @@ class Deploying(WithMember):
                 self.assertIn(why, self.blixard(*verb.split(), "app", "--since", since, code=2).err)
         self.blixard(*"logs app --since 1h --lines 3".split(), code=2)
 
+    def test_logs_of_a_service_name_a_former_node_that_does_not_answer(self):
+        self.blixard("kv", "put", "/:services/old", json.dumps({"state": "Stopped", "moved_from": "gone"}))
+        self.assertIn("earlier lines may be missing", self.blixard("logs", "old").err)
+
     def test_a_service_with_the_name_of_the_address_is_named(self):
         self.blixard(*"svc define lb.address".split())
         self.blixard(*"deploy define lb --copies 1 --address 10.0.0.50".split())
