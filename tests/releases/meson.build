@@ -80,6 +80,9 @@ if dep_systemd.found()
   test('releases-guard', find_program('guard.sh'), args: 'c63cb984',
     env: releases_env + {'BEAT': beat.full_path()}, depends: [blixard_exe, beat],
     suite: ['live', 'all'], is_parallel: false, timeout: 1200)
+  test('releases-gate', find_program('gate.sh'), args: '936b94f2',
+    env: releases_env + {'AGENTD': agentd_exe.full_path()}, depends: [blixard_exe, agentd_exe, helper_exe],
+    suite: ['live', 'all'], is_parallel: false, timeout: 1200)
 endif
 test('releases-locks', find_program('../live/locks.sh'), args: '3565d22b', env: releases_env,
   depends: blixard_exe, suite: ['live', 'all'], timeout: 900)
