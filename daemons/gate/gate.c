@@ -17,18 +17,6 @@
 
 #define EXIT_USAGE 2
 
-/* In the words of the command, for which people may search their journals. */
-static void report(const char *unit, const blx_error *error)
-{
-	const char *cause = error->message;
-	size_t len = strlen(unit);
-
-	if (strncmp(cause, unit, len) == 0 && strncmp(cause + len, ": ", 2) == 0) {
-		cause += len + 2;
-	}
-	(void)fprintf(stderr, "blixard: gate %s: %s: %s\n", unit, blx_strerror(error->code), cause);
-}
-
 int main(int argc, char **argv)
 {
 	bool has_manager = argc == 7 && strcmp(argv[4], "--manager") == 0;
@@ -44,6 +32,8 @@ int main(int argc, char **argv)
 	if (rv == 0) {
 		return EXIT_SUCCESS;
 	}
-	report(argv[argc - 1], &error);
+	/* It begins as the line of the command does, for which people may search their journals. */
+	(void)fprintf(stderr, "blixard: gate %s: %s: %s\n", argv[argc - 1], blx_strerror(rv),
+		error.message);
 	return rv == BLX_EEXIST ? BLX__GATE_EXIT_REPEATED : EXIT_FAILURE;
 }

@@ -222,8 +222,7 @@ static int add_range(struct request *request, struct command *command)
 	}
 	(void)snprintf(text, sizeof text, "%" PRId64, lines);
 	add(command, "--lines=", age_ms != 0 ? "all" : text);
-	/* Somebody waits for a few lines, and a long range must not take the CPU from the services.
-	 */
+	/* A few lines are urgent, but a long range must not take the CPU from the services. */
 	if (age_ms != 0 || lines > URGENT_LINES_MAX) {
 		(void)setpriority(PRIO_PROCESS, 0, 10);
 	}

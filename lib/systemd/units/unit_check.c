@@ -147,7 +147,7 @@ static void describe_end(const struct blx__check_run *run, char ret_cause[BLX__C
 	blx__unit_ends_recall(run->manager->ends, run->unit, &facts);
 	blx__unit_exit_text(&facts.main, ended, sizeof ended);
 	if (strcmp(facts.result, "timeout") == 0) {
-		(void)snprintf(ret_cause, BLX__CHECK_CAUSE_SIZE, "timeout");
+		(void)snprintf(ret_cause, BLX__CHECK_CAUSE_SIZE, "it has not succeeded in time");
 	} else if (ended[0] == '\0') {
 		(void)snprintf(ret_cause, BLX__CHECK_CAUSE_SIZE, "%s",
 			facts.result[0] != '\0' ? facts.result : "its exit status is not known");

@@ -29,8 +29,7 @@ struct command {
 	struct blx__unit_setup setup;
 	struct blx__agent *agent;       /* borrowed */
 	struct blx__agent_check *check; /* borrowed; NULL: it no longer waits for the outcome */
-	uint64_t began_ns;
-	const char **argv; /* owned */
+	const char **argv;              /* owned */
 	char service[BLX_NAME_SIZE];
 	char manager[BLX__MANAGER_SIZE];
 	char unit[BLX_UNIT_NAME_SIZE];
@@ -142,17 +141,10 @@ static enum blx__probe_outcome outcome_of(int code)
 static void explain_failure(
 	const struct command *command, const blx_error *error, char ret_text[BLX__PROBE_TEXT_SIZE])
 {
-	const char *cause = strstr(error->message, ": ");
+	size_t skip = strlen("check : ") + strlen(command->unit);
 
-	if (now_ns(command->agent) - command->began_ns >=
-			command->setup.stop_timeout_ms * BLX__NS_PER_MS &&
-		strstr(error->message, ": exit status") == NULL) {
-		(void)snprintf(ret_text, BLX__PROBE_TEXT_SIZE, "%.120s has not succeeded in time",
-			command->argv[0]);
-	} else {
-		(void)snprintf(ret_text, BLX__PROBE_TEXT_SIZE, "%.90s has failed%.95s",
-			command->argv[0], cause != NULL ? cause : "");
-	}
+	(void)snprintf(ret_text, BLX__PROBE_TEXT_SIZE, "%.90s has failed: %.93s", command->argv[0],
+		error->message + (strlen(error->message) > skip ? skip : 0));
 }
 
 static void on_command_done(struct blx__unit_call *call, const blx_error *error)
@@ -198,7 +190,6 @@ static bool begin_command(struct blx__agent_entry *entry, struct blx__agent_chec
 	memcpy(command->program, entry->delivery.started, sizeof command->program);
 	command->agent = agent;
 	command->check = check;
-	command->began_ns = now_ns(agent);
 	command->setup = (struct blx__unit_setup){.service = command->service,
 		.node = agent->node,
 		.epoch = (uint64_t)entry->wish.epoch,
