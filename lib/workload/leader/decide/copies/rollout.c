@@ -2,7 +2,6 @@
 #include "workload/leader/decide/copies/copies.h"
 
 #include "core/base/mem.h"
-#include "store/record/service/start_order.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -59,25 +58,6 @@ static bool is_replaceable(struct blx__copies *copies, const struct blx__copy *c
 	       (copies->record.is_on_each_node && copies->proven > 0 &&
 		       copies->state != BLX__ROLLOUT_CANARY &&
 		       blx__copies_is_excluded(copies, copy, BLX__TARGET));
-}
-
-bool blx__rollout_awaits_after(const struct blx__copies *copies, struct blx__why *ret_why)
-{
-	const struct blx__service *template = &copies->templates[BLX__TARGET];
-
-	for (size_t i = 0; i < template->after_count; i++) {
-		const char *name = template->after[i];
-		enum blx__dependency state = blx__dependency_state(copies->scene->tree, name);
-
-		if (state != BLX__DEPENDENCY_READY) {
-			if (ret_why != NULL) {
-				blx__dependency_explain(
-					name, state, ret_why->text, sizeof ret_why->text);
-			}
-			return true;
-		}
-	}
-	return false;
 }
 
 /* Returns the index at which a round begins. The copy with the floating address comes last, so that
