@@ -281,7 +281,7 @@ visit("Overview")
 shows("n3 voter", "Members")
 browser.type(TAB)
 focus = browser.value("document.activeElement.ariaLabel")
-assert focus == "Problems"
+assert focus == ("Problems" if browser.value("document.body.innerText.includes('Problems: ')") else "Services")
 blixard("cluster", "transfer", "n2")
 began_ms = time.time_ns() // 1000000
 blixard("cluster", "transfer", "n3")
