@@ -120,12 +120,12 @@ static enum patience judge_drain(
 	return patience;
 }
 
-/* A deadline moves what would stay. */
+/* A deadline moves what would stay, and within a timeout another command may stop it. */
 static int wait_empty(struct ctx *ctx, const char *node, uint32_t deadline_ms, bool keeps_data)
 {
-	struct wait wait = {keeps_data && deadline_ms == 0 ? await_movable : await_empty, node,
-		.limit_ms = WAIT_MS, .judge = deadline_ms == 0 ? judge_drain : NULL,
-		.only_waits = true};
+	bool ends_early = keeps_data && deadline_ms == 0 && !opt_flag(&ctx->args, OPT_TIMEOUT);
+	struct wait wait = {ends_early ? await_movable : await_empty, node, .limit_ms = WAIT_MS,
+		.judge = deadline_ms == 0 ? judge_drain : NULL, .only_waits = true};
 	int rv;
 
 	if (opt_flag(&ctx->args, OPT_COPY_DATA)) {

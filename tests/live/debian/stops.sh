@@ -129,11 +129,13 @@ short_lease() {
 has_lease() { [ "$(host_on 3 node show n1 -o json | jq .lease)" = "$1" ]; }
 
 drain() {
-	local waiter
+	local waiter patient
 	echo "-- the wait for a drain ends early only if nothing but local data is left"
 	run_worker local 0 --data /srv/shared/local
 	run_worker pinned 0
-	host_on 3 --timeout 10m node drain n1 --wait &>"$dir/drain.log" &
+	host_on 3 --timeout 10m node drain n1 --wait &>"$dir/patient.log" &
+	patient=$!
+	host_on 3 node drain n1 --wait &>"$dir/drain.log" &
 	waiter=$!
 	until_true 30 says Failed host_on 3 node show n1 -o json
 	sleep 3 # three polls of the command
@@ -141,8 +143,9 @@ drain() {
 	svc stop pinned >/dev/null
 	until_true 30 grep -q 'the drain has begun' "$dir/drain.log"
 	wait "$waiter" && fail "the drain has succeeded"
-	host_on 3 node undrain n1 >/dev/null
 	svc stop local >/dev/null
+	wait "$patient" || fail "a wait with --timeout has ended early: $(cat "$dir/patient.log")"
+	host_on 3 node undrain n1 >/dev/null
 }
 
 has_order() { host_in 1 systemctl is-active -q "blixard-order-$1.service"; }
