@@ -324,18 +324,21 @@ Test(agent, a_shared_service_joins_the_stop_of_its_last_run_but_not_of_this_one)
 	then(0, 0);
 }
 
-Test(agent, the_slow_restart_of_a_shared_unit_is_left_to_its_own_timeout)
+Test(agent, a_shared_unit_is_killed_in_a_restart_as_in_a_stop_but_not_in_a_stop_by_others)
 {
 	given(BLX_UNIT_DEACTIVATING);
 	wish.shared = true;
 	wish.seen = BLX_SERVICE_RUNNING;
-	state.start.verb = BLX_UNIT_RESTART;
 	state.stopping_ns = NOW - 900 * S;
 	when_decided();
 	then(0, 0);
-	state.start.verb = 0;
+	state.start.verb = BLX_UNIT_RESTART;
+	state.stopping_ns = NOW - 5 * S;
 	when_decided();
 	then(0, 0);
+	state.stopping_ns = NOW - 6 * S;
+	when_decided();
+	then(BLX_UNIT_KILL, 0);
 }
 
 Test(agent, a_restart_boots_a_vm_that_waits_for_systemd)
