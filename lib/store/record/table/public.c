@@ -163,21 +163,28 @@ struct found {
 	json_t *unknown; /* also of an added field, to which an earlier release gave any value */
 };
 
-/* A service has some 70 fields, and a program that reads many records asks for the same names again
- * and again. A hint is only where a search begins, so threads may overwrite those of each other. */
+/* A service has some 100 fields, and a program that reads many records asks for the same names
+ * again and again. A hint has the last two positions, because two names may share it. It is only
+ * where a search begins, so threads may overwrite those of each other. */
 static const struct blx__field *find_field(const struct blx__record *table, const char *name)
 {
-	static _Atomic uint8_t hints[HINTS];
-	_Atomic uint8_t *hint = &hints[(uintptr_t)name % HINTS];
-	size_t at = atomic_load_explicit(hint, memory_order_relaxed);
+	static _Atomic uint16_t hints[HINTS];
+	_Atomic uint16_t *hint = &hints[(uintptr_t)name % HINTS];
+	uint16_t positions = atomic_load_explicit(hint, memory_order_relaxed);
 	const struct blx__field *field;
 
-	if (at < table->count && strcmp(table->fields[at].name, name) == 0) {
-		return &table->fields[at];
+	for (unsigned shift = 0; shift < 16; shift += 8) {
+		size_t at = (uint8_t)(positions >> shift);
+
+		if (at < table->count && strcmp(table->fields[at].name, name) == 0) {
+			return &table->fields[at];
+		}
 	}
 	field = blx__field_find(table, name);
 	if (field != NULL) {
-		atomic_store_explicit(hint, (uint8_t)(field - table->fields), memory_order_relaxed);
+		atomic_store_explicit(hint,
+			(uint16_t)(positions << 8 | (uint8_t)(field - table->fields)),
+			memory_order_relaxed);
 	}
 	return field;
 }
