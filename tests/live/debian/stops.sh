@@ -101,7 +101,7 @@ hung() {
 	echo "-- a shared unit that hangs in a restart is killed"
 	run hangs --shared --stop-timeout 100ms
 	before=$(pid_of hangs)
-	svc restart hangs --wait &>/dev/null || fail "$(svc status hangs)"
+	host_on 3 --timeout 4m svc restart hangs --wait &>/dev/null || fail "$(svc status hangs)"
 	[ "$(pid_of hangs)" != "$before" ] || fail "the process is the same"
 	svc stop hangs >/dev/null
 

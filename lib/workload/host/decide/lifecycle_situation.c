@@ -17,6 +17,10 @@
  * a failure waits this long, which is no longer than the pause before the next start. */
 #define DOUBT_NS BLX__NS_PER_S
 
+/* Nothing waits for the end of a restart's stop, so a unit may rely on its own TimeoutStopSec=. It
+ * gets at least twice systemd's default, which covers the stop and ExecStopPost=. */
+#define HUNG_MIN_MS 180000
+
 /* An upgrade of a unit's package may take its file away for a moment. */
 #define UNLOADABLE_FAILURES 3
 
@@ -282,7 +286,9 @@ static bool is_in_last_stop(const struct blx__poll *poll)
 static bool hangs_in_restart(const struct blx__poll *poll)
 {
 	const struct blx__agent_wish *wish = poll->wish;
-	uint64_t limit_ns = (uint64_t)blx__agent_stop_limit_ms(wish) * BLX__NS_PER_MS;
+	int64_t limit_ms = blx__agent_stop_limit_ms(wish);
+	uint64_t limit_ns =
+		(uint64_t)(limit_ms > HUNG_MIN_MS ? limit_ms : HUNG_MIN_MS) * BLX__NS_PER_MS;
 
 	return wish->shared && !wish->vm && !wish->is_workload && blx__agent_wish_is_to_run(wish) &&
 	       wish->job_state == BLX__JOB_NONE && poll->status->active == BLX_UNIT_DEACTIVATING &&

@@ -324,7 +324,7 @@ Test(agent, a_shared_service_joins_the_stop_of_its_last_run_but_not_of_this_one)
 	then(0, 0);
 }
 
-Test(agent, a_shared_unit_is_killed_in_a_restart_as_in_a_stop_but_not_in_a_stop_by_others)
+Test(agent, a_shared_unit_gets_minutes_for_a_restart_and_no_limit_for_a_stop_by_others)
 {
 	given(BLX_UNIT_DEACTIVATING);
 	wish.shared = true;
@@ -333,10 +333,10 @@ Test(agent, a_shared_unit_is_killed_in_a_restart_as_in_a_stop_but_not_in_a_stop_
 	when_decided();
 	then(0, 0);
 	state.start.verb = BLX_UNIT_RESTART;
-	state.stopping_ns = NOW - 5 * S;
+	state.stopping_ns = NOW - 179 * S;
 	when_decided();
 	then(0, 0);
-	state.stopping_ns = NOW - 6 * S;
+	state.stopping_ns = NOW - 180 * S;
 	when_decided();
 	then(BLX_UNIT_KILL, 0);
 }
