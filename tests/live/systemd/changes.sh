@@ -28,7 +28,7 @@ hosts_up
 fault_slow_reloads 1 0
 
 echo "-- a restart runs the current command, without a reload"
-svc define cmd -- /bin/sleep 1001
+svc define cmd --stop-timeout 9s -- /bin/sleep 1001 # a raise during a run would need one
 expect 0 "" svc start cmd --node n1 --wait
 svc define cmd --stop-timeout 7s -- /bin/sleep 1002
 expect 0 "" svc stop cmd --wait
