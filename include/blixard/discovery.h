@@ -159,7 +159,8 @@ BLX_API void blx_dns_opts_init(blx_dns_opts *opts);
 /*
  * Starts a name server for the zone service.blixard, with the records A, AAAA and SRV. It answers
  * anybody, with the rights of the client, whose member need not have started yet. It has one
- * thread, which inherits the signal mask of the caller.
+ * thread, which inherits the signal mask of the caller. At port 53 it has a second one, and if
+ * /etc/resolv.conf names it, it forwards other zones for programs of this host.
  *
  * BLX_EINVAL: the address is wrong. BLX_ECONNECT: it cannot listen there. BLX_ENOSYS: the library
  * was built without ldns.
