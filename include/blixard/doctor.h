@@ -26,8 +26,9 @@ enum blx_doctor_flags {
 	 * every second. */
 	BLX_DOCTOR_UNIT_FILES = 1,
 	/* Also finds what would keep a service from its next start or failover, as
-	 * blx_service_obstacles() does. That reads all services again. */
-	BLX_DOCTOR_OBSTACLES = 2
+	 * blx_service_obstacles() does, and access rules that grant less than they seem to. That
+	 * reads all services again. */
+	BLX_DOCTOR_OBSTACLES = 4
 };
 
 typedef struct blx_doctor_opts {

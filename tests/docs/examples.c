@@ -216,7 +216,7 @@ static void run_blackbox(
 
 static void run_doctor(blx_client *client)
 {
-	blx_doctor_opts opts = {.size = sizeof opts, .flags = 4};
+	blx_doctor_opts opts = {.size = sizeof opts, .flags = UINT32_C(1) << 31};
 	blx_report *report = NULL;
 	blx_http *http = NULL;
 	char *json = NULL;
