@@ -357,8 +357,10 @@ class Files(Applying):
         for text, cause in [
                 ("services: {db: {data: {path: /srv/db,shared}}}", "data: shared: the value is empty"),
                 ("services:\n db:\n  data: /srv/${NAME}", "data: nothing replaces ${NAME}"),
-                ("vms: {db: {home: n1, disks: [{path: \"/srv/{{ name }}\"}]}}", "disks: path: \"/srv/{{ name }}\" looks"),
-                ("services:\n db:\n  ports: {a: 80}\n  check:\n   http: /\n   headers:\n    A: b #c", "headers: \"b\" ends"),
+                ("vms: {db: {home: n1, disks: [{path: \"/srv/{{ name }}\"}]}}",
+                 "disks: path: \"/srv/{{ name }}\" looks"),
+                ("services:\n db:\n  ports: {a: 80}\n  check:\n   http: /\n   headers:\n    A: b #c",
+                 "headers: \"b\" ends"),
                 ("files:\n a:\n  content: color #fff", 'content: "color" ends'),
                 ("nodes:\n n1:\n  fence_agent:\n", "fence_agent: the value is empty")]:
             with self.subTest(text):

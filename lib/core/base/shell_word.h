@@ -20,7 +20,7 @@ static inline const char *blx__shell_word(const char *string, char *ret_word, si
 	for (; *string != '\0' && len + 6 <= size; string++) {
 		const char *part = *string == '\'' ? "'\\''" : (const char[]){*string, '\0'};
 
-		memcpy(ret_word + len, part, strlen(part));
+		memcpy(ret_word + len, part, strlen(part) + 1);
 		len += strlen(part);
 	}
 	memcpy(ret_word + len, "'", sizeof "'");

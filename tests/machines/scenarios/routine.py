@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Under a writing client, apt reinstalls PostgreSQL and the project's packages everywhere. Then each machine reboots."""
+"""Under a writing client, apt reinstalls PostgreSQL and the project's packages everywhere. Then all reboot in turn."""
 import time
 
 import postgres

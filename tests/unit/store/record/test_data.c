@@ -172,7 +172,10 @@ static void data_randomize(struct blx__service *service, struct blx__rng *rng)
 
 	memset(service, 0, sizeof *service);
 	for (uint64_t depth = 1 + blx__rng_below(rng, 3); depth > 0; depth--) {
-		(void)strcat(service->data.path, components[blx__rng_below(rng, 6)]);
+		size_t len = strlen(service->data.path);
+
+		(void)snprintf(service->data.path + len, sizeof service->data.path - len, "%s",
+			components[blx__rng_below(rng, 6)]);
 	}
 	if (blx__rng_below(rng, 3) == 0) {
 		service->data.drbd[0] = (char)('r' + blx__rng_below(rng, 2));
