@@ -47,9 +47,11 @@ DEFAULT_TESTS = frozenset("""
 SLOW = frozenset("""
     cli-apply cli-apply-files cli-command cli-deploy cli-dump cli-files cli-measure cli-mistakes
     cli-overview cli-text cli-values
-    helper-data_copy helper-migration helper-runners plan-operator plan-rollouts plan-scale
-    plan-sequences plan-sequences-early
-    sim-regressions sim-services-regressions sim-story-busy-hosts sim-vms-regressions
+    helper-data_copy helper-migration helper-runners plan-lifecycle plan-operator plan-queues plan-rollouts
+    plan-scale plan-sequences plan-sequences-early plan-sequences-no-promotion
+    sim-lagging-host sim-sharded-jobs sim-sharded-rollouts sim-sharded-site sim-sharded-vms
+    sim-story-busy-hosts sim-story-circling-leader sim-story-leave-given-up sim-vms-crowd
+    unit-embed-first_start unit-full-disk
     unit-store-path unit-api-pair unit-api-region unit-api-shard-watch unit-api-states
     unit-embed-life unit-host-crash unit-kit-place-model unit-kit-reserve unit-machine-keeps
     unit-machine-shard_map unit-net-server-in unit-plan-failover unit-plan-scene unit-raft-guard_chaos
@@ -57,6 +59,8 @@ SLOW = frozenset("""
     unit-wal-space unit-watch-index unit-watch-views""".split())
 # Likewise: these take minutes together under ASan, and most repeat a story that runs there without shards.
 SHARDED_STORIES = "plan-sharded-"
+# Likewise: further seeds of modes that run there.
+REGRESSIONS = "-regressions"
 
 
 @dataclass(frozen=True)
@@ -76,7 +80,7 @@ class Test:
 
     @property
     def is_slow(self) -> bool:
-        return self.name in SLOW or self.name.startswith(SHARDED_STORIES)
+        return self.name in SLOW or self.name.startswith(SHARDED_STORIES) or self.name.endswith(REGRESSIONS)
 
     @property
     def is_default(self) -> bool:

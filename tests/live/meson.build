@@ -58,7 +58,7 @@ foreach name, args : {'vm_volumes': [], 'vm_volumes-all': ['all']}
   test('live-' + name, find_program('vm_volumes.sh'), args: args,
     env: {'BLIXARD': blixard_exe.full_path(), 'BLIXARD_HELPER': helper_exe.full_path(),
       'AGENTD': agentd_exe.full_path()},
-    depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live'] + args, timeout: 240)
+    depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 240)
 endforeach
 test('live-agentd', find_program('agentd.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(), 'BEAT': beat.full_path()},
