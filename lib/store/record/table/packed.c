@@ -26,27 +26,31 @@ struct blx__packed {
 	struct slot slots[]; /* one for each field of the table; the values follow */
 };
 
+/* Returns 0 for a default, unless the field is always written. Most of a record's fields have
+ * theirs, so each type tests that itself. */
 static size_t len_of(const struct blx__field *field, const char *base)
 {
-	if (!field->always && blx__field_has_default(field, base)) {
-		return 0;
-	}
+	const char *text = base + field->at;
+	const void *value = text;
+
 	switch (field->type) {
 	case BLX__FIELD_TEXT:
-		return strlen(base + field->at) + 1;
+		return text[0] != '\0' || field->always ? strlen(text) + 1 : 0;
 	case BLX__FIELD_DICT:
-		return blx__dict_len(base + field->at) + 1;
+		return text[0] != '\0' || field->always ? blx__dict_len(text) + 1 : 0;
 	case BLX__FIELD_WORDS:
-		return blx__words_len(base + field->at, blx__field_count(field, base));
+		return blx__words_len(text, blx__field_count(field, base));
 	case BLX__FIELD_ENUM:
 	case BLX__FIELD_BOOL:
-		return sizeof(int);
+		return *(const int *)value != 0 || field->always ? sizeof(int) : 0;
 	case BLX__FIELD_INTEGER:
-		return sizeof(int64_t);
+		return *(const int64_t *)value != 0 || field->always ? sizeof(int64_t) : 0;
 	case BLX__FIELD_TIME:
-		return sizeof(struct blx__packed_time);
+		return *(const int64_t *)value != 0 || field->always
+			       ? sizeof(struct blx__packed_time)
+			       : 0;
 	case BLX__FIELD_OBJECT:
-		return field->size;
+		return field->always || !blx__field_has_default(field, base) ? field->size : 0;
 	default:
 		return field->size * blx__field_count(field, base);
 	}
