@@ -136,6 +136,8 @@ net_cut 1
 cut=$(now_ms)
 soon 200 has_failed_over || broken+=("no failover within 200 s;")
 echo "n1 was seen empty after $dead ms, and the failover took $(($(now_ms) - cut)) ms"
+# A restart takes a lease of at least 10 s, which the cut may keep the new member from shortening.
+! has restart || lease=$((lease > 10 ? lease : 10))
 # The kernel gets a second to end what was killed at the last moment.
 at_most $(((lease + 2 * stop + 1) * 1000)) "$alive" "ms after the cut at which n1 still ran a service"
 has queued || at_most 0 "$(reloads 1)" "reloads of n1 since the first starts"
