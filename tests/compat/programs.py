@@ -23,7 +23,7 @@ CC = sys.argv[3:]
 COMPAT = [*release.include_flags(BUILD), BUILD / "compat/libblixard-compat.a", f"-L{BUILD}/lib",
           f"-Wl,-rpath,{BUILD}/lib", "-lblixard", "-ljansson", "-pthread"]
 
-# The old unit tests that rely on what docs/compatibility.md lists as different.
+# The old unit tests that rely on what docs/upgrading.md lists as different.
 DIFFERENT = {
     "reserve": {
         "records_are_put_got_and_compared": "puts a service on a node that does not exist",
