@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""linking.py SOURCE_ROOT BUILD_DIR: runs the commands of docs/embed/library.md outside the checkout,
+"""linking.py SOURCE_ROOT BUILD_DIR: runs the commands of docs/embed/linking.md outside the checkout,
 against an installation that was moved, and then the programs. Also links each CMake target."""
 import os
 import pathlib
@@ -11,7 +11,7 @@ import sys
 import tempfile
 
 root, build = (pathlib.Path(path).resolve() for path in sys.argv[1:3])
-page = (root / "docs/embed/library.md").read_text().split("\n## Linking\n")[1].split("\n## ")[0]
+page = (root / "docs/embed/linking.md").read_text()
 env = {name: value for name, value in os.environ.items() if name != "LD_LIBRARY_PATH"}
 
 # A call that only the library of that target, or one that it needs, can provide.
