@@ -232,8 +232,11 @@ class NomadSite(Site):
         return json.loads(body) if body else None
 
     def is_whole(self) -> bool:
-        nodes = self.api("nodes") or []
-        return [(node["Status"], node["SchedulingEligibility"]) for node in nodes] == [("ready", "eligible")] * 3
+        """Autopilot removes a server that was away, and lets it vote only 10 s after its return."""
+        nodes = [(node["Status"], node["SchedulingEligibility"]) for node in self.api("nodes") or []]
+        servers = (self.api("operator/raft/configuration") or {}).get("Servers", [])
+        has_quorum = [server["Voter"] for server in servers] == [True] * 3 and bool(self.api("status/leader"))
+        return has_quorum and nodes == [("ready", "eligible")] * 3
 
     def endpoints(self, name: str) -> Optional[list[Endpoint]]:
         found = self.api(f"service/{name}")
