@@ -91,8 +91,9 @@ class Site(abc.ABC):
         return sum(int((group / "cpu.stat").read_text().split()[1]) for group in self.cgroups()) / 1e6
 
     def pids(self) -> list[str]:
-        lists = [procs for group in self.cgroups() for procs in group.rglob("cgroup.procs")]
-        return [pid for procs in lists for pid in read(str(procs)).split()]
+        """Unlike Path.rglob(), os.walk() goes on when a group vanishes."""
+        groups = [group for top in self.cgroups() for group, _, _ in os.walk(top)]
+        return [pid for group in groups for pid in read(f"{group}/cgroup.procs").split()]
 
     def pss_mb(self) -> float:
         lines = [line for pid in self.pids() for line in read(f"/proc/{pid}/smaps_rollup").splitlines()]
