@@ -2,7 +2,7 @@
 #
 #   imports = [ microvm.nixosModules.microvm blixard.nixosModules.guest ];
 #
-# docs/operate/hosts.md describes what it adds, and docs/operate/microvms.md the facts that it writes.
+# docs/operate/nixos.md describes what it adds, and docs/operate/microvms.md the facts that it writes.
 { config, options, lib, pkgs, ... }:
 
 let

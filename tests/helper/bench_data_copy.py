@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Times the passes of a copy of local data, for docs/operate/data.md. Needs BLIXARD_HELPER, and 3 GiB."""
+"""Times the passes of a copy of local data, for docs/design/migration.md. Needs BLIXARD_HELPER, and 3 GiB."""
 import os
 import time
 import unittest

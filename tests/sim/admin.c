@@ -300,8 +300,8 @@ static void put_update(
 	blx__update_put(body, &update);
 }
 
-/* A member cannot return once all members that it knows are replaced (docs/operate/hosts.md). One
- * that waits for its address is away for long enough. */
+/* A member cannot return once all members that it knows are replaced (docs/design/membership.md).
+ * One that waits for its address is away for long enough. */
 static bool may_strand(const struct sim_cluster *cluster, const struct sim_member *target)
 {
 	for (unsigned i = 0; i < cluster->count; i++) {

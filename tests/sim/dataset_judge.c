@@ -88,7 +88,7 @@ void sim_data_see_call(const struct sim_unit *unit, const struct sim_message *me
 	host->is_prepared = message->verb == BLX__UNIT_PREPARE && !message->stays;
 }
 
-/* The cases of docs/operate/data.md: "What the check cannot see", "The first start", and a
+/* The cases of docs/operate/data.md: "What the check cannot see", "Run a database", and a
  * directory that the program has only begun to fill. */
 static bool cannot_be_told(const struct sim_dataset *set, const struct fake_dir *dir)
 {

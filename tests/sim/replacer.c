@@ -44,7 +44,7 @@ static bool knows_another(
 }
 
 /* A member that lags cannot return once all members that it knows are replaced
- * (docs/operate/hosts.md). One that is down may have missed any earlier replacement. */
+ * (docs/design/membership.md). One that is down may have missed any earlier replacement. */
 static bool would_strand(const struct sim_replacer *replacer, const struct sim_member *leader,
 	const struct sim_member *target)
 {

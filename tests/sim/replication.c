@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Synchronous replication, which tells the cluster of its copies as docs/operate/data.md asks. A
+ * Synchronous replication, which tells the cluster of its copies as docs/design/data.md asks. A
  * write waits while a copy that is in sync cannot get it, until the call that outdates the copy has
  * succeeded. A copy is in sync from before the call that makes it current.
  *
