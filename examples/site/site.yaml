@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# nginx on each host, three copies of an application, Redis, and a nightly job. docs/operate/site.md is the guide.
+# nginx on each host, three copies of an application, Redis, and a nightly job. README.md is the guide.
 files:
   app/conf: {path: app.conf}          # beside this file
   web/app: {path: nginx.tmpl}

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash disable=SC2154 # dir is of lib.sh, and net and rig are of hosts.sh
-# examples/site on the hosts of hosts.sh, set up as docs/operate/site.md says, and its client. To be read
+# examples/site on the hosts of hosts.sh, set up as its README.md says, and its client. To be read
 # after hosts.sh and ../judge/judge.sh. Clients and services use a network of their own, apart from
 # that of the members.
 floating=10.80.0.50
