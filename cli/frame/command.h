@@ -25,6 +25,10 @@ int command_glance(size_t count, char **words, struct glance *ret_glance);
 
 /* ---- help.c ---- */
 
+/* For each of verbs[], its place in the help of its noun. 0: everyday; 1: advanced; 2: for scripts
+ * and tools. The build makes it from a table in docs/commands/README.md. */
+extern const unsigned char verb_tiers[];
+
 /* Prints the help of one verb, of the verbs of a noun, or the first screen if both are NULL. */
 void help_print(FILE *to, const char *noun, const struct verb *verb);
 /* Prints all verbs, the common options and the exit codes. */

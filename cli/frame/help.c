@@ -24,15 +24,28 @@ static void print_row(FILE *to, const char *left, const char *right)
 	}
 }
 
-/* noun NULL: all verbs. */
-static void print_verbs(FILE *to, const char *noun)
+static void print_verb(FILE *to, const struct verb *verb)
 {
 	char left[128];
 
-	FOREACH_VERB (verb) {
-		if (noun == NULL || strcmp(verb->noun, noun) == 0) {
-			(void)snprintf(left, sizeof left, "%s %s", VERB_TITLE(verb), verb->words);
-			print_row(to, left, verb->summary);
+	(void)snprintf(left, sizeof left, "%s %s", VERB_TITLE(verb), verb->words);
+	print_row(to, left, verb->summary);
+}
+
+/* A tier without verbs gets no heading. */
+static void print_noun(FILE *to, const char *noun)
+{
+	static const char *const headings[] = {"\n", "\nAdvanced:\n", "\nFor scripts and tools:\n"};
+
+	for (size_t tier = 0; tier < sizeof headings / sizeof headings[0]; tier++) {
+		const char *heading = headings[tier];
+
+		for (size_t at = 0; verbs[at] != NULL; at++) {
+			if (verb_tiers[at] == tier && strcmp(verbs[at]->noun, noun) == 0) {
+				fputs(heading, to);
+				heading = "";
+				print_verb(to, verbs[at]);
+			}
 		}
 	}
 }
@@ -58,8 +71,8 @@ void help_print(FILE *to, const char *noun, const struct verb *verb)
 			verb->words[0] != '\0' ? " " : "", verb->words, verb->summary, verb->notes);
 		print_opts(to, verb);
 	} else if (noun != NULL) {
-		fprintf(to, "usage: blixard %s VERB [ARGUMENT ...] [OPTION ...]\n\n", noun);
-		print_verbs(to, noun);
+		fprintf(to, "usage: blixard %s VERB [ARGUMENT ...] [OPTION ...]\n", noun);
+		print_noun(to, noun);
 		fprintf(to, "\n\"blixard %s VERB --help\" shows the options of a verb.\n", noun);
 	} else {
 		fprintf(to, "%s\n%s\n%s", usage, verbs_by_task, last_line);
@@ -71,7 +84,9 @@ void help_print_all(FILE *to)
 	fprintf(to,
 		"%sRun a member of a cluster that agrees on paths and values, and talk to one.\n\n",
 		usage);
-	print_verbs(to, NULL);
+	FOREACH_VERB (verb) {
+		print_verb(to, verb);
+	}
 	fprintf(to, "\nOptions, before or after the arguments; -- ends them:\n");
 	print_opts(to, NULL);
 	fprintf(to, "\n%s", exit_codes);

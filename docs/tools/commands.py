@@ -26,6 +26,7 @@ OPTION = re.compile(r"- `(?P<spelling>(?:-(?P<letter>\w), )?--(?P<name>[a-z-]+)(
 SET = re.compile(r"^## (?P<title>.+)\n\n(?P<options>(?:- .*\n)+)", re.M)
 EVERYDAY = re.compile(r"^\| (?:(?P<task>[A-Z][\w ]*) )?\| `(?P<usage>[a-z].*)` \| (?P<text>.+) \|$", re.M)
 SUBJECT = re.compile(r"^\| (?P<subject>[A-Z]\w*) \| (?P<nouns>[a-z -]+) \|$", re.M)
+TIERS = re.compile(r"^\| `(?P<noun>[a-z]+)` \|(?P<advanced>[a-z -]+)\|(?P<tools>[a-z -]+)\|$", re.M)
 # A block of code, or a line that looks like a part of a verb.
 STRAY = re.compile(r"^```(?s:.*?)^```|^(?P<line> *(?:#+ *`|>|[-*+] *(?:`?-|the options )))", re.M)
 BY_STRING = re.compile(r"\b(?:opt_(?:flag|text|next|values)\(|FOREACH_VALUE \(\w+, |"
@@ -53,6 +54,7 @@ class Verb:
     notes: str
     options: list[Option]
     place: str  # "FILE:LINE"
+    tier: int = 0  # 0: everyday; 1: advanced; 2: for scripts and tools
 
 
 @dataclasses.dataclass
@@ -163,13 +165,26 @@ class Reader:
                     re.findall(r"`\S+`\(\w+\)", see_also))
 
 
+def set_tiers(readme: Source, pages: list[Page]) -> None:
+    unlisted = {part.title: part for page in pages for part in page.parts if isinstance(part, Verb)}
+    for row in TIERS.finditer(readme.text):
+        for tier, names in enumerate((row["advanced"], row["tools"]), 1):
+            for title in (f"{row['noun']} {name}" for name in names.split()):
+                if title not in unlisted:
+                    readme.fail(row.start(), f'"{title}" is no verb, or is in the table already')
+                unlisted.pop(title).tier = tier
+
+
 def read() -> list[Page]:
-    reader = Reader(Source(FOLDER / "README.md"))
+    readme = Source(FOLDER / "README.md")
+    reader = Reader(readme)
     names = re.findall(r"'([a-z-]+\.md)'", (FOLDER / "meson.build").read_text("utf-8"))
     for path in sorted(FOLDER.glob("[a-z]*.md")):
         if path.name not in names:
             Source(path).fail(0, "meson.build does not list this page")
-    return [reader.page(Source(FOLDER / name)) for name in names]
+    pages = [reader.page(Source(FOLDER / name)) for name in names]
+    set_tiers(readme, pages)
+    return pages
 
 
 def check_functions(verbs: dict[str, Verb], sources: list[Source]) -> None:
@@ -325,6 +340,7 @@ def print_table(verbs: dict[str, Verb]) -> None:
               f"{'VERB_WORDS_ANY' if verb.words_max is None else verb.words_max},",
               f"{in_c(verb.summary, verb.notes)}, opts_{name}, &verb_{name}}};")
     print("\nconst struct verb *const verbs[] = {", *(f"&{name}," for name in verbs), "NULL};")
+    print(f"const unsigned char verb_tiers[] = {{{in_c(*(verb.tier for verb in verbs.values()))}}};")
     print(f"const char verbs_by_task[] = {in_c(first_screen(verbs))};")
 
 

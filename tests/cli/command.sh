@@ -56,6 +56,9 @@ for noun in $(jq -r '[.verbs[].noun] | unique[]' "$dir/out"); do
 	has screen " $noun " || has screen " $noun"$'\n' || no "the first screen lacks $noun"
 done
 run 0 kv -h && out 'kv cas PATH NEW|-'
+run 0 svc --help
+order=$(grep -oE '^(  svc (start|adopt|cas) |Advanced:|For scripts and tools:)' "$dir/out" | xargs)
+[ "$order" = "svc start Advanced: svc adopt For scripts and tools: svc cas" ] || no "the help of svc has the order: $order"
 run 2 cluster && err 'cluster promote NAME'
 run 0 kv put --help && out 'usage: blixard kv put PATH [VALUE|-]' && out '--if-absent'
 run 0 kv put /x 1 -h && out 'usage: blixard kv put'

@@ -99,6 +99,8 @@ MISTAKES = [
     (README, "wait for it", "wait\n  for it", "README.md:10: expected an option or an empty line"),
     (README, "", "\n| Store | `kv put,gte PATH` | use values |\n", 'README.md:12: no page has the verb "kv gte"'),
     (README, "", "\n| Data | kv vk |\n", 'README.md:12: "vk" is no noun'),
+    (README, "", "\n| `kv` | rm | gte |\n", 'README.md:12: "kv gte" is no verb'),
+    (README, "", "\n| `kv` | rm | rm |\n", 'README.md:12: "kv rm" is no verb, or is in the table already'),
     (PAGE, "`--ttl`", "`--tll`", "kv.md:7: --tll has no text, and is no shared or previous option"),
     (PAGE, "`--ttl`", "`--ttl N`", "kv.md:7: an option without a description is only its name: `--ttl`"),
     (PAGE, "`--ttl`", "`--ttl` time", "kv.md:7: an option is written as"),
