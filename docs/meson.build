@@ -2,7 +2,8 @@
 reference_examples = files('../examples/reference/async.c', '../examples/reference/lease.c',
   '../examples/reference/member.c', '../examples/reference/ops.c', '../examples/reference/query.c',
   '../examples/reference/service.c', '../examples/reference/store.c')
-reference_sources = [reference_examples, files('tools/blocks.py', 'tools/reference.py')]
+reference_sources = [reference_examples,
+  files('tools/blocks.py', 'tools/reference.py', 'tools/tiers.py')]
 
 # Section 1 is made from commands/, 3 from the headers, and parts of 5 and 7 from the guides.
 made_manual = custom_target('manual', input: api_json, output: ['man1', 'man3', 'man5', 'man7'],

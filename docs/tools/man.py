@@ -15,6 +15,7 @@ sys.dont_write_bytecode = True
 import blocks
 import commands
 import reference
+import tiers
 
 # The names of each page in the manual, of which all but the first are links.
 GUIDES = {
@@ -32,6 +33,7 @@ GUIDES = {
                              "the files of a member, and the protocol"),
 }
 MANUALS = {"1": "User Commands", "3": "Library Functions", "5": "File Formats", "7": "Overviews"}
+VERB_MARKS = ("", " (Advanced.)", " (For scripts and tools.)")
 DOC_DIR = "/usr/share/doc/blixard"
 
 
@@ -157,6 +159,24 @@ def write_types(out, ref):
                    [(value["name"], value["doc"]) for value in item["values"]])
 
 
+def by_tier(terms):
+    """terms: pairs of a tier and a block. Each tier gets a heading."""
+    for tier, title in tiers.TITLES.items():
+        if own := [term for its_tier, term in terms if its_tier == tier]:
+            yield from [("subsection", title), *own]
+
+
+def function_term(function):
+    row = tiers.row_of(function["name"], function["header"])
+    text = "\n".join(filter(None, [summary_of(function["doc"]), tiers.advice(row)]))
+    return row.tier, ("term", f"{function['name']}(3)", text)
+
+
+def header_term(ref, header):
+    return (tiers.of_header(header["name"], ref.header_of),
+            ("term", f"`{header_page(header['name'])}`(3)", summary_of(header["doc"])))
+
+
 def write_header(out, ref, header):
     def own(part):
         return [item for item in ref.api[part] if item["header"] == header["name"]]
@@ -164,15 +184,13 @@ def write_header(out, ref, header):
     types = [item for part in ("handles", "structs", "enums", "callbacks") for item in own(part)]
     sections = {
         "Notes": ref.remarks(header["name"]),
-        "Functions": [("term", f"{item['name']}(3)", summary_of(item["doc"]))
-                      for item in own("functions")],
+        "Functions": [*by_tier([function_term(item) for item in own("functions")])],
         "Types": [("text", ", ".join(f"{item['name']}(3type)" for item in types))] * bool(types),
         "Constants": [("term", f"{item['name']} = {item['value']}",
                        " ".join(item["doc"].split("\n\n")[0].split()))
                       for item in own("constants")],
-        "Headers": [("term", f"`{header_page(other['name'])}`(3)", summary_of(other["doc"]))
-                    for other in ref.api["headers"] if other is not header
-                    and header["name"] == "blixard.h"],
+        "Headers": [*by_tier([header_term(ref, other) for other in ref.api["headers"]
+                              if other is not header and header["name"] == "blixard.h"])],
     }
     body = [("section", "Synopsis"), ("c", f"#include <blixard/{header['name']}>"),
             ("section", "Description"), *blocks.of_comment(header["doc"])]
@@ -185,7 +203,7 @@ def write_header(out, ref, header):
 def verb_blocks(verb):
     """What "--help" prints. Indented notes keep their layout."""
     yield "subsection", f"blixard {verb.usage}"
-    yield "text", f"{verb.summary[0].upper()}{verb.summary[1:]}."
+    yield "text", f"{verb.summary[0].upper()}{verb.summary[1:]}.{VERB_MARKS[verb.tier]}"
     yield from blocks.of_comment(verb.notes)
     for option in verb.options:
         if option.like is None:

@@ -8,6 +8,7 @@ import sys
 sys.path.append(str(pathlib.Path(__file__).parents[2] / "bindings/api"))
 import blocks
 import headers
+import tiers
 
 # What a number counts, by the name of its parameter. The comment must explain any other number.
 UNITS = {
@@ -109,6 +110,7 @@ class Reference:
         self.api = json.loads(self.text)
         self.headers = {header["name"]: header["doc"] for header in self.api["headers"]}
         self.functions = {function["name"]: function for function in self.api["functions"]}
+        self.header_of = {name: function["header"] for name, function in self.functions.items()}
         self.types = {item["name"] for part in ("handles", "structs", "callbacks", "enums")
                       for item in self.api[part]}
         self.codes = {value["name"]: value["doc"] for enum in self.api["enums"]
@@ -192,9 +194,14 @@ class Reference:
             return THREADS[function["threads"]] + asks * (
                 " A call that waits is not allowed in a callback of this library.")
 
+        def use(function):
+            row = tiers.row_of(function["name"], function["header"])
+            return f"{tiers.MARKS[row.tier]} {tiers.advice(row)}".rstrip()
+
         first = group[0]
         old = [("text", f"**Deprecated:** {first['deprecated']}")] if first["deprecated"] else []
         sections = {
+            "Use": each(use),
             "Description": old + blocks.of_comment(first["doc"]) + blocks.of_comment(first["note"]),
             "Parameters": self.params(group),
             "Return value": each(result),

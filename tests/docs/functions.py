@@ -18,6 +18,7 @@ root = pathlib.Path(sys.argv[1])
 sys.path.insert(0, str(root / "docs/tools"))
 import common
 import reference
+import tiers
 
 # Functions that need hosts or several members. A script reaches each through the command: by a
 # verb, or by the units that the member writes.
@@ -138,6 +139,6 @@ def examples(program):
 
 
 made = reference.Reference(root, sys.argv[2])
-common.finish([*entries(made), *tests(made), *deprecated(made),
+common.finish([*entries(made), *tests(made), *deprecated(made), *tiers.faults(made.header_of),
                *(examples(sys.argv[3]) if sys.argv[3:] else []),
                *(fault for path in sys.argv[4:] for fault in inits(made, path))])
