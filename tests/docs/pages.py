@@ -50,6 +50,17 @@ def first_calls():
         yield f"libblixard(3) must begin with twenty current calls, and has {calls}"
 
 
+def declarations():
+    """Those of calls.md are copies of the headers' declarations."""
+    def bare(code):
+        return "".join(re.sub(r"(?s)/\*.*?\*/", "", code).split())
+
+    headers = bare("".join(path.read_text() for path in root.glob("include/blixard/*.h")))
+    page = bare("".join(re.findall(r"(?ms)^```c\n(.*?)^```$", (docs / "embed/calls.md").read_text())))
+    yield from (f"docs/embed/calls.md: no header declares {one}" for one in page.split(";")[:-1]
+                if f"{one};" not in headers)
+
+
 def warnings():
     """man --warnings runs groff with fewer of them. One run formats all pages."""
     if not shutil.which("groff"):
@@ -83,7 +94,7 @@ def names(path):
         if name not in known:
             yield f"{path}: {name} does not exist"
     # Other guides, and the section on triggers, also name variables and fields of the log.
-    if path.name in ("coming-from.md", "store.md"):
+    if path.name in ("calls.md", "coming-from.md", "store.md"):
         yield from (f"{path}: {name} does not exist"
                     for name in re.findall(r"\bBLX_\w+", text.split("\n## Triggers\n")[0])
                     if name not in known)
@@ -120,12 +131,18 @@ def sizes():
     readme = (root / "README.md").stat().st_size
     if readme > 5500:
         yield f"README.md has {readme} bytes; move details to docs/"
-    for title, limit in (("Embed a member", 35000), ("Run a site", 15000)):
-        section = (docs / "README.md").read_text().split(f"## {title}\n")[1].split("\n## ")[0]
-        size = readme + sum((docs / file).stat().st_size
-                            for file in re.findall(r"\]\((\S+\.md)\)", section))
+    text = (docs / "README.md").read_text()
+
+    def pages_of(title):
+        section = text.split(f"## {title}\n")[1].split("\n## ")[0]
+        return {docs / file for file in re.findall(r"\]\((\S+\.md)\)", section)}
+
+    daemon = {docs / "README.md", root / "examples/seatd.c", *pages_of("Embed a member")}
+    for title, before, limit in (("Embed a member", set(), 35000), ("Run a site", set(), 15000),
+                                 ("Finish a daemon", daemon, 70000)):
+        size = readme + sum(path.stat().st_size for path in before | pages_of(title))
         if size >= limit:
-            yield f'docs/README.md: the pages of "{title}" have {size} bytes with README.md'
+            yield f'docs/README.md: the reading up to the end of "{title}" has {size} bytes'
 
 
 def blocks(path):
@@ -149,7 +166,7 @@ def pictures():
                 yield f"docs/pictures/{path.name} is not what its script draws"
 
 
-common.finish([*manual(), *first_calls(), *warnings(), *index(), *sizes(), *pictures(),
+common.finish([*manual(), *first_calls(), *declarations(), *warnings(), *index(), *sizes(), *pictures(),
                *(fault for path in [*guides, *commands, root / "ARCHITECTURE.md",
                                     root / "README.md", root / "CHANGELOG.md"]
                  for check in (names, links, blocks) for fault in check(path))])
