@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Turns bench/results into the marked parts of docs/benchmarks.md and README.md."""
+import itertools
 import json
 import pathlib
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
 Row = dict[str, Any]  # a line of figures.jsonl
@@ -19,6 +20,15 @@ class Section(NamedTuple):
     plot: str = ""
     head: tuple[str, ...] = ()  # for a script other than bench/run: the columns of its table,
     line: str = ""  # and the pattern of a line of its output, with a group for each column
+
+
+class Headline(NamedTuple):
+    """A row of a table in the README."""
+    label: str  # may refer to groups of the pattern
+    section: str
+    what: str  # a pattern; the last matching row counts
+    unit: str
+    contestants: tuple[str, ...] = ()  # libblixard's and the peer's, if the section is a contest
 
 
 SECTIONS = {
@@ -142,14 +152,22 @@ PEERS = {"etcd": "etcd", "dqlite": "dqlite", "Nomad": "Nomad",
 UNITS = {"us p50": "µs, median", "ms p50": "ms, median", "ms max": "ms, longest",
          "us CPU each, all members": "µs of CPU per put, all members",
          "MB written each, all members": "MB written per put, all members"}
-# The label in the README, the section, the row, and its unit. The last matching row counts.
-HEADLINES = (
-    ("puts per second, 64 writers", "sockets", "put 256 B, 64 writers", "per s"),
-    ("median time of a put, µs", "sockets", "put 256 B, 1 writer", "us p50"),
-    ("linearizable reads per second", "sockets", "linearizable read, 64 readers", "per s"),
-    ("outage after the leader is killed, ms", "failover", ".* leader is killed", "ms"),
-    (r"memory with \1 keys, MB", "keys", "(.*) keys: memory of a member", "MB"),
-)
+BESIDE_PACEMAKER = ("blixard", "Pacemaker")
+# By the peer and the title of their table. A section without results gives no rows.
+HEADLINES = {
+    ("etcd", "three members"): (
+        Headline("puts per second, 64 writers", "sockets", "put 256 B, 64 writers", "per s"),
+        Headline("linearizable reads per second", "sockets", "linearizable read, 64 readers", "per s"),
+        Headline("outage, leader killed, ms", "failover", ".* leader is killed", "ms"),
+        Headline("outage, leader cut off, ms", "failover", ".* leader is cut off", "ms"),
+        Headline(r"memory with \1 keys, MB", "keys", "(.*) keys: memory of a member", "MB")),
+    ("Pacemaker", "a floating address, `failover.time 3s`"): (
+        Headline("outage, power failure, s", "peers", "power failure", "s", BESIDE_PACEMAKER),
+        Headline("outage, partition, s", "peers", "partition", "s", BESIDE_PACEMAKER)),
+    ("Nomad", "services, default settings"): (
+        Headline("memory of an idle host, MB", "nomad", "an idle host: memory, PSS", "MB"),
+        Headline(r"start of \1 processes, s", "nomad", r"(\d+) processes: all answer", "s")),
+}
 IDLE = "none when a section began"  # the condition "other work"
 MARKED = re.compile(r"(?s)(<!-- bench/publish -->\n).*(<!-- end -->\n)")
 
@@ -270,17 +288,28 @@ def contest(rows: list[Row]) -> Iterator[str]:
                  for what, cells in sorted(lines.items(), key=lambda line: line[0][:-4] not in events)])
 
 
+def headline(line: Headline, rows: list[Row]) -> list[str]:
+    def last(what: str) -> Row:
+        return [row for row in rows if (row["section"], row["unit"]) == (line.section, line.unit)
+                and re.fullmatch(what, row["what"])][-1]
+
+    if line.contestants:
+        return [line.label, *(f"{last(f'{name}: {line.what}')['median']:.1f}" for name in line.contestants)]
+    row = last(line.what)
+    return [re.sub(f"^{line.what}$", line.label, row["what"]), number(row["median"]), number(row["peer_median"])]
+
+
 def headlines(runs: dict[str, Run], rows: list[Row]) -> Iterator[str]:
-    lines = []
-    for label, section, what, wanted_unit in HEADLINES:
-        row = [row for row in rows if (row["section"], row["unit"]) == (section, wanted_unit)
-               and re.fullmatch(what, row["what"])][-1]
-        lines.append([re.sub(f"^{what}$", label, row["what"]), number(row["median"]),
-                      number(row["peer_median"])])
-    used = [runs[section] for _, section, _, _ in HEADLINES]
-    cpus, etcd = (" or ".join(sorted({run["conditions"][name].split()[0] for run in used}))
-                  for name in ("hardware", "etcd"))
-    yield table([f"three members on {cpus} CPUs", "libblixard", f"etcd {etcd}"], lines)
+    def condition(name: str, lines: Iterable[Headline]) -> str:
+        """Its first word, without the revision of a package."""
+        return " or ".join(sorted({re.split("[ -]", runs[line.section]["conditions"][name])[0] for line in lines}))
+
+    measured = {key: [line for line in lines if line.section in runs] for key, lines in HEADLINES.items()}
+    for (peer, title), lines in measured.items():
+        if lines:
+            yield table([title, "libblixard", f"{peer} {condition(peer.lower(), lines)}"],
+                        [headline(line, rows) for line in lines])
+    yield f"All hosts share one machine with {condition('hardware', itertools.chain(*measured.values()))} CPUs."
 
 
 def documents(root: pathlib.Path) -> dict[pathlib.Path, str]:
