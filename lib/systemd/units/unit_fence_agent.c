@@ -160,7 +160,7 @@ int blx__unit_fence_agent_judge(
 	if (has_failed) {
 		return judge_failure(setup->argv[0], output, len, error);
 	}
-	return blx__fence_agent_reads_power(setup->argv[0]) ||
+	return blx__fence_agent_proves_off(setup->argv[0]) ||
 			       memmem(output, len, untouched, strlen(untouched)) == NULL
 		       ? 0
 		       : blx__error_set(error, BLX_ECONFLICT,

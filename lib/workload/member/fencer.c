@@ -145,7 +145,7 @@ static void on_claimed(int code, void *data, uint64_t number)
 	struct run *run = data;
 	struct blx__steward *steward = run->fencer->steward;
 	bool is_off =
-		run->order == BLX__FENCE_ORDER_OFF && blx__fence_agent_reads_power(run->program);
+		run->order == BLX__FENCE_ORDER_OFF && blx__fence_agent_proves_off(run->program);
 
 	(void)number;
 	run->claimed_ns = blx__group_now_ns(steward->group);

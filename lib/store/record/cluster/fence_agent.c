@@ -68,10 +68,12 @@ static const char *name_of(const char *path)
 	return slash != NULL ? slash + 1 : path;
 }
 
-/* The agents of fence-agents 4.12 for service processors, blade chassis and power switches. */
-bool blx__fence_agent_reads_power(const char *path)
+/* These are agents of fence-agents 4.12. The first list has those for service processors, blade
+ * chassis and power switches. Those of the second call only one state of a guest off: Halted, down,
+ * TERMINATED or SHUTOFF. Their hypervisors give a saved guest another state. */
+bool blx__fence_agent_proves_off(const char *path)
 {
-	static const char *const names[] = {"fence_alom", "fence_amt", "fence_apc",
+	static const char *const hardware[] = {"fence_alom", "fence_amt", "fence_apc",
 		"fence_apc_snmp", "fence_bladecenter", "fence_cdu", "fence_cisco_ucs",
 		"fence_cyberpower_ssh", "fence_drac", "fence_drac5", "fence_eaton_snmp",
 		"fence_emerson", "fence_eps", "fence_hds_cb", "fence_hpblade", "fence_ibmblade",
@@ -82,8 +84,10 @@ bool blx__fence_agent_reads_power(const char *path)
 		"fence_ironic", "fence_lindypdu", "fence_netio", "fence_powerman", "fence_raritan",
 		"fence_raritan_px3", "fence_redfish", "fence_rsa", "fence_rsb",
 		"fence_tripplite_snmp", "fence_wti", NULL};
+	static const char *const guests[] = {
+		"fence_xenapi", "fence_rhevm", "fence_gce", "fence_openstack", NULL};
 
-	return is_among(name_of(path), names);
+	return is_among(name_of(path), hardware) || is_among(name_of(path), guests);
 }
 
 const char *blx__fence_agent_flaw(const struct blx__host *node)

@@ -40,10 +40,10 @@ extern const struct blx__dict_rule blx__rule_fence_options;
 /* Ends the cause of a failure. */
 #define BLX__FENCE_MAY_RESUME "a guest that is saved or suspended looks like that, and may resume"
 
-/* Returns whether the agent is known to report the power of hardware. The agents of hypervisors
- * also call a saved or suspended guest off, which still has its processes. So the Off of any other
- * agent counts only if the agent has seen the host on, in the same order. */
-bool blx__fence_agent_reads_power(const char *path);
+/* Returns whether the agent is known to call a host off only if it has lost its processes. Most
+ * agents of hypervisors also call a saved or suspended guest off, which may resume. So the Off of
+ * any other agent counts only if the agent has seen the host on, in the same order. */
+bool blx__fence_agent_proves_off(const char *path);
 
 /* Returns why a success of the node's agent would not mean that the host is off. NULL: nothing is
  * known. The rules of the fields refuse some such agents; those rules cannot grow, because stored

@@ -28,12 +28,16 @@ static int judge(const char *agent, const char *output, bool has_failed)
 	return rv;
 }
 
-Test(unit_fence_agent, a_host_that_was_off_already_counts_only_for_hardware)
+Test(unit_fence_agent, a_host_that_was_off_already_counts_only_if_it_cannot_be_saved)
 {
 	cr_assert_eq(judge("/usr/sbin/fence_virsh", "Success: Powered OFF\n", false), 0);
 	cr_assert_eq(judge("/usr/sbin/fence_virsh", ALREADY, false), BLX_ECONFLICT);
 	cr_assert_eq(judge("/opt/wrapper", ALREADY, false), BLX_ECONFLICT);
 	cr_assert_eq(judge("/usr/sbin/fence_ipmilan", ALREADY, false), 0);
+	cr_assert_eq(judge("/usr/sbin/fence_xenapi", ALREADY, false), 0);
+	cr_assert_eq(judge("/usr/sbin/fence_openstack", ALREADY, false), 0);
+	cr_assert_eq(judge("/usr/sbin/fence_pve", ALREADY, false), BLX_ECONFLICT);
+	cr_assert_eq(judge("/usr/sbin/fence_vmware_rest", ALREADY, false), BLX_ECONFLICT);
 }
 
 Test(unit_fence_agent, a_missing_tool_is_named_and_no_other_line)
