@@ -30,7 +30,7 @@ foreach name : [
     'upgrade', 'stop-order', 'stop-order-deadline', 'stop-raised', 'stop-raised-copies',
     'pinned-down', 'ports', 'ports-colocation', 'ports-copies', 'ports-floating', 'ports-shared',
     'job-args', 'job-retries', 'job-retries-lost',
-    'ports-auto', 'ports-auto-by-hand', 'ports-auto-copies', 'ports-auto-returns',
+    'ports-auto', 'ports-auto-by-hand', 'ports-auto-copies', 'ports-auto-gained', 'ports-auto-returns',
     'check', 'check-migration', 'check-restart', 'order',
     'colocation', 'colocation-failover', 'colocation-leave', 'colocation-migration',
     'colocation-join', 'colocation-reassign', 'colocation-rollback',

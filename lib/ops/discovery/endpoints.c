@@ -356,6 +356,7 @@ static int instance_add(
 	const char *port_name;
 	json_t *ports;
 	json_t *port;
+	bool has_number = false;
 	int verdict = verdict_of(search, instance, record);
 	int rv = ports_note(search, record);
 
@@ -372,11 +373,12 @@ static int instance_add(
 	json_object_foreach(ports, port_name, port)
 	{
 		if (rv == 0 && json_integer_value(port) != 0) {
+			has_number = true;
 			rv = row_add(search, instance, record, verdict, port_name,
 				json_integer_value(port));
 		}
 	}
-	if (rv == 0 && json_object_size(ports) == 0 && !needs_ports) {
+	if (rv == 0 && !has_number && !needs_ports) {
 		rv = row_add(search, instance, record, verdict, "", 0);
 	}
 	json_decref(ports);

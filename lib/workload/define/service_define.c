@@ -196,19 +196,35 @@ static int say_in_use(
 		"changed", error);
 }
 
-/* A port gets its number before a start. A process that runs would have none, so no check and no
- * client could reach it. */
-static bool gains_auto_port(const struct blx__service *before, const struct blx__service *after)
+/* Returns whether the service's check probes a port that has no number. */
+static bool lacks_check_port(const struct blx__service *service)
 {
+	return blx__check_has_probe(&service->check) && service->check.command_count == 0 &&
+	       blx__check_port(service) == 0;
+}
+
+/* A new "auto" port gets its number at the next start, like a variable. Until then, clients and the
+ * check must still reach the process that runs. */
+static int check_auto_ports(const struct blx__edit *edit, const struct blx__service *before,
+	const struct blx__service *after, blx_error *error)
+{
+	bool has_new = false;
+
 	for (size_t i = 0; i < after->ports_count; i++) {
 		const struct blx__port *was =
 			blx__ports_find(before->ports, before->ports_count, after->ports[i].name);
 
-		if (after->ports[i].number == 0 && (was == NULL || was->number != 0)) {
-			return true;
+		if (after->ports[i].number == 0 && was != NULL && was->number != 0) {
+			return blx__edit_needs_stop(edit, "a fixed port", "made \"auto\"", error);
 		}
+		has_new = has_new || (after->ports[i].number == 0 && was == NULL);
 	}
-	return false;
+	/* Without a new port, a service that does not run yet only waits for its numbers. */
+	if ((has_new || before->seen == BLX_SERVICE_RUNNING) && lacks_check_port(after) &&
+		!lacks_check_port(before)) {
+		return blx__edit_needs_stop(edit, "a new \"auto\" port", "given a check", error);
+	}
+	return 0;
 }
 
 /* A definition from before the declaration must not set the service free of its data. */
@@ -257,8 +273,8 @@ static int merge_into(struct blx__edit *edit, union blx__definition *records, bl
 		return say_in_use(edit, before, error);
 	}
 	if (exists && !blx__service_is_at_rest(before) && !blx__service_is_job(before) &&
-		gains_auto_port(before, after)) {
-		return blx__edit_needs_stop(edit, "a port", "made \"auto\"", error);
+		check_auto_ports(edit, before, after, error) != 0) {
+		return BLX_ECONFLICT;
 	}
 	if (take_data(edit, before, after, error) != 0) {
 		return BLX_ECONFLICT;

@@ -150,10 +150,43 @@ Test(service, a_transaction_names_the_field_that_needs_a_stop, .init = begin, .f
 	(void)blx_txn_define(
 		txn, BLX_RECORD_SERVICE, "web", "{\"shared\":true}", &opts, NULL, &one.error);
 	says(BLX_ECONFLICT, "service web: unit, manager and shared can only be changed");
-	(void)blx_txn_define(txn, BLX_RECORD_SERVICE, "web", "{\"ports\":{\"http\":\"auto\"}}",
-		&opts, NULL, &one.error);
-	says(BLX_ECONFLICT, "service web: a port can only be made \"auto\" while it is stopped");
 	blx_txn_free(txn);
+}
+
+static int redefine_running(const char *ports, const char *definition)
+{
+	blx_define_opts opts = BLX_DEFINE_OPTS_INIT;
+	char stored[256];
+	blx_txn *txn;
+	int rv;
+
+	(void)snprintf(stored, sizeof stored,
+		"{\"state\":\"Running\",\"seen\":\"Running\",\"node\":\"a\",\"owner\":\"a\","
+		"\"unit\":\"web.service\",\"ports\":%s}",
+		ports);
+	opts.stored = stored;
+	cr_assert_eq(blx_txn_create(&txn), 0);
+	rv = blx_txn_define(txn, BLX_RECORD_SERVICE, "web", definition, &opts, NULL, &one.error);
+	blx_txn_free(txn);
+	return rv;
+}
+
+Test(service, a_running_service_gains_an_auto_port_if_it_stays_reachable, .init = begin,
+	.fini = end)
+{
+	static const char *const fixed = "{\"http\":80}";
+	static const char *const checks_new =
+		"{\"ports\":{\"http\":80,\"new\":\"auto\"},\"check\":{\"tcp\":\"new\"}}";
+
+	cr_assert_eq(redefine_running("{}", "{\"ports\":{\"http\":\"auto\"}}"), 0);
+	cr_assert_eq(redefine_running(fixed, "{\"ports\":{\"http\":80,\"new\":\"auto\"},"
+					     "\"check\":{\"tcp\":\"http\"}}"),
+		0);
+	(void)redefine_running(fixed, "{\"ports\":{\"http\":\"auto\"}}");
+	says(BLX_ECONFLICT, "service web: a fixed port can only be made \"auto\" while");
+	(void)redefine_running(fixed, checks_new);
+	says(BLX_ECONFLICT, "service web: a new \"auto\" port can only be given a check while");
+	cr_assert_eq(redefine_running("{\"http\":80,\"new\":0}", checks_new), BLX_ECONFLICT);
 }
 
 static void goes_its_way(void)
