@@ -194,7 +194,16 @@ void member_outdate(struct setup *setup)
 		OUTDATED_FILE);
 }
 
-/* A start ends only when the member has caught up, which a firewall may prevent. */
+/* systemd turns the job into a start when the old member has ended, which its stop timeout bounds.
+ */
+static bool is_stopping_for_restart(void)
+{
+	return SETUP_TRY(
+		"sh", "-c", "systemctl list-jobs --no-legend " SETUP_UNIT " | grep -qw restart");
+}
+
+/* A start ends only when the member has caught up, which a firewall may prevent. Only for the job
+ * "restart" does the old member take a lease that lets its services outlast the gap. */
 void member_start(struct setup *setup)
 {
 	bool is_outdated = setup->is_outdated || access(OUTDATED_FILE, F_OK) == 0;
@@ -210,8 +219,10 @@ void member_start(struct setup *setup)
 	blx_client_free(setup->ctx->client);
 	setup->ctx->client = NULL;
 	SETUP_RUN(setup, "systemctl", "daemon-reload");
-	SETUP_RUN(setup, "systemctl", "stop", SETUP_UNIT);
-	SETUP_RUN(setup, "systemctl", "start", "--no-block", SETUP_UNIT);
+	SETUP_RUN(setup, "systemctl", "restart", "--no-block", SETUP_UNIT);
+	while (is_stopping_for_restart()) {
+		(void)poll(NULL, 0, POLL_MS);
+	}
 	(void)unlink(OUTDATED_FILE);
 }
 

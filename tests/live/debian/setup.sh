@@ -22,7 +22,8 @@ take_line() { # I OPTION...
 etc_of() { host_in "$1" sh -c 'find /etc -printf "%p %m %u %g %l\n"; find /etc -type f -exec md5sum {} +' | sort; }
 remember() { etc_of "$1" >"$dir/etc$1"; }
 is_as_before() { etc_of "$1" | diff "$dir/etc$1" - >&2 || fail "/etc of n$1 has changed"; }
-run_id() { host_in "$1" systemctl show -P InvocationID blixard; }
+run_id() { host_in "$1" systemctl show -P InvocationID "${2:-blixard}"; } # I [UNIT]
+has_lease() { [ "$(b 1 node show "n$1" -o json | jq .lease)" = "$2" ]; }
 web_runs_on() { host_in "$1" grep -qx hunter2 /run/credentials/web.service/password; }
 move_web_to_n2() { b 1 svc owner web --is n2 || b 1 svc migrate web --to n2 --wait; }
 finds_web_on() { resolves "$1" web.service.blixard "10.79.0.$2"; }
@@ -169,6 +170,22 @@ repairs() {
 	until_true 60 finds_web_on 2 2
 }
 
+short_lease() {
+	local before member
+	echo "-- a setup that restarts the member keeps its services, also under a short lease"
+	b 1 config set host.lease 4s >/dev/null
+	until_true 60 has_lease 2 4000
+	before=$(run_id 2 web) member=$(run_id 2)
+	host_in 2 sh -ec 'mkdir /run/systemd/system/blixard.service.d; touch /run/blixard-setup.restart
+		printf "[Service]\nExecStartPre=/bin/sleep 4.5\n" >/run/systemd/system/blixard.service.d/slow.conf'
+	expect 0 "restart blixard.service" setup 2
+	[ "$(run_id 2)" != "$member" ] || fail "setup has ended before the restart"
+	[ "$(run_id 2 web)" = "$before" ] || fail "web was stopped"
+	web_runs_on 2 || fail "web was stopped"
+	host_in 2 sh -c 'rm -r /run/systemd/system/blixard.service.d; systemctl daemon-reload'
+	b 1 config set host.lease 10s >/dev/null
+}
+
 # The gates of exclusive units stay on purpose.
 is_undone() { # I
 	host_in "$1" sh -c 'rm -rf /etc/systemd/system/web.service.d /etc/systemd/system/blixard-gate@.service'
@@ -239,7 +256,7 @@ net_clients_up 2
 install_resolved 2
 host_in 1 sh -c 'echo "zone = rack1 # mine" >>/etc/blixard.conf'
 for i in 1 2 3; do remember "$i"; done
-for step in refusals first_host odd_files failed_joins joins resolvers repairs undo left_over; do
+for step in refusals first_host odd_files failed_joins joins resolvers repairs short_lease undo left_over; do
 	echo "-- $step"
 	$step
 done
