@@ -75,7 +75,7 @@ enum blx__unit_phase {
 	BLX__UNIT_IS_RESTART_LOST, /* systemd has dropped that restart, as a dependency has failed
 				    */
 	BLX__UNIT_IS_HUNG,         /* shared, and the stop before its restart has lasted for twice
-				    * the stop timeout and 5 s */
+				    * the stop timeout and 5 s, and for at least 3 minutes */
 	BLX__UNIT_IS_AT_GATE,      /* an exclusive unit of another host is started here */
 	BLX__UNIT_IS_CHANGING,     /* it starts or stops, and not by a call of the host */
 	BLX__UNIT_PHASE_COUNT
