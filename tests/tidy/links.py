@@ -67,7 +67,7 @@ CIRCLES = {
     frozenset("core/os/uv_env core/os/uv_work".split()):
         "one env: its loop, and its other threads",
     frozenset("workload/host/run/agent workload/host/run/agent_check workload/host/run/agent_do "
-              "workload/host/run/agent_fence workload/host/run/agent_files "
+              "workload/host/run/agent_fence "
               "workload/host/run/agent_index workload/host/run/agent_list workload/host/run/agent_migrate "
               "workload/host/run/agent_ports workload/host/run/agent_shards workload/host/run/driver_unit "
               "workload/host/run/agent_data workload/host/run/agent_data_copy workload/host/run/data_survey "

@@ -7,7 +7,6 @@
 #include "core/base/time.h"
 #include "store/kv/path.h"
 #include "store/record/table/fields.h"
-#include "store/record/table/own_keys.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/service/unit_report.h"
 #include "workload/host/run/agent_files.h"
@@ -15,6 +14,7 @@
 #include "workload/host/run/agent_evidence.h"
 #include "workload/host/run/agent_preflight.h"
 #include "workload/host/run/agent_programs.h"
+#include "workload/host/run/agent_record.h"
 #include "workload/host/run/agent_stops.h"
 #include "workload/host/run/stop_plans.h"
 
@@ -24,8 +24,7 @@
 /* How long a unit stays watched after a question about it. A later question just waits again. */
 #define ASKED_NS (30 * BLX__NS_PER_S)
 
-static const char services_dir[] = ":services";
-#define DIR_LEN sizeof services_dir /* the NUL separates the components */
+#define DIR_LEN  sizeof BLX__AGENT_SERVICES_DIR /* the NUL separates the components */
 
 void blx__agent_init(struct blx__agent *agent, const struct blx__agent_ops *ops, void *data,
 	struct blx__units *units, const char *node)
@@ -153,53 +152,6 @@ struct blx__agent_entry *blx__agent_entry_create(
 	return entry;
 }
 
-/* A field that the cluster version lacks is a user's own key, on which no host acts. */
-static int decode_into(const struct blx__item *item, uint32_t version, struct blx__service *service)
-{
-	int rv = blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
-		item->value_len, service, NULL);
-
-	blx__own_keys_hide(service, version);
-	return rv;
-}
-
-static uint32_t version_of(const struct blx__tree *tree)
-{
-	return (uint32_t)blx__setting_of(tree, BLX__SETTING_VERSION);
-}
-
-static struct blx__service *decode(const struct blx__item *item, const struct blx__tree *tree)
-{
-	struct blx__service *service = blx__malloc(sizeof *service);
-
-	if (service != NULL && decode_into(item, version_of(tree), service) != 0) {
-		blx__free(service);
-		service = NULL;
-	}
-	return service;
-}
-
-/* Returns the item of the service with that key below :services. */
-static const struct blx__item *item_of(
-	const struct blx__tree *tree, const uint8_t *own, size_t own_len)
-{
-	uint8_t key[DIR_LEN + BLX__KEY_LEN_MAX];
-
-	PRE(own_len <= BLX__KEY_LEN_MAX);
-
-	memcpy(key, services_dir, DIR_LEN);
-	memcpy(key + DIR_LEN, own, own_len);
-	return blx__tree_get(tree, key, DIR_LEN + own_len);
-}
-
-struct blx__service *blx__agent_read(
-	const struct blx__agent_entry *entry, const struct blx__tree *tree)
-{
-	const struct blx__item *item = item_of(tree, entry->key, entry->key_len);
-
-	return item != NULL && item->mod_revision == entry->revision ? decode(item, tree) : NULL;
-}
-
 /* ---- reading the records --------------------------------------------------------- */
 
 static bool concerns(const struct blx__agent_wish *wish)
@@ -309,7 +261,7 @@ static int take(struct blx__agent *agent, const struct blx__item *item, uint32_t
 	const uint8_t *key = blx__item_key(item) + DIR_LEN;
 	size_t key_len = item->key_len - DIR_LEN;
 	struct blx__agent_wish wish;
-	int rv = service == NULL ? BLX_ENOMEM : decode_into(item, version, service);
+	int rv = service == NULL ? BLX_ENOMEM : blx__agent_decode_into(item, version, service);
 
 	if (rv != 0) {
 		return rv == BLX_ENOMEM ? rv : 0;
@@ -366,7 +318,7 @@ static int on_item(const struct blx__item *item, bool is_removed, void *data)
 		return 0;
 	}
 	if (changes->version == 0) {
-		changes->version = version_of(changes->tree);
+		changes->version = blx__agent_cluster_version(changes->tree);
 	}
 	return take(agent, item, changes->version, entry);
 }
@@ -377,7 +329,7 @@ static bool take_changes(struct blx__agent *agent, const struct blx__tree *tree)
 {
 	bool is_anew = agent->mark.count == 0;
 	struct changes changes = {.agent = agent, .tree = tree};
-	int rv = blx__mark_move(&agent->mark, tree, services_dir, on_item, &changes);
+	int rv = blx__mark_move(&agent->mark, tree, BLX__AGENT_SERVICES_DIR, on_item, &changes);
 	struct blx__agent_entry *entry;
 
 	if (is_anew || rv != 0) {
@@ -388,7 +340,7 @@ static bool take_changes(struct blx__agent *agent, const struct blx__tree *tree)
 	blx__agent_foreach_awake (entry, agent) {
 		if (entry->revision != 0 && !entry->is_doubted &&
 			(is_anew || rv != 0 || entry->asked) &&
-			item_of(tree, entry->key, entry->key_len) == NULL) {
+			blx__agent_item(tree, entry->key, entry->key_len) == NULL) {
 			blx__agent_entry_lost(entry);
 		}
 	}
@@ -459,8 +411,8 @@ struct blx__agent_entry *blx__agent_ask(
 		return NULL;
 	}
 	entry = blx__agent_find(agent, key, key_len);
-	item = item_of(tree, key, key_len);
-	service = item != NULL ? decode(item, tree) : NULL;
+	item = blx__agent_item(tree, key, key_len);
+	service = item != NULL ? blx__agent_decode(item, tree) : NULL;
 	if (service != NULL && entry == NULL) {
 		entry = blx__agent_entry_create(agent, key, key_len);
 	}
@@ -486,8 +438,8 @@ void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, 
 	if (blx__path_parse_name(name, strlen(name), key.bytes, &key.len, NULL) != 0) {
 		return;
 	}
-	item = item_of(tree, key.bytes, key.len);
-	service = item != NULL ? decode(item, tree) : NULL;
+	item = blx__agent_item(tree, key.bytes, key.len);
+	service = item != NULL ? blx__agent_decode(item, tree) : NULL;
 	if (service == NULL) {
 		return;
 	}

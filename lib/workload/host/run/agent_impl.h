@@ -218,12 +218,14 @@ static inline void blx__agent_notify(
 	blx__agent_send(entry, &(struct blx__lifecycle_event){.kind = kind}, NULL);
 }
 
-/* ---- agent.c ---- */
+/* ---- agent_record.c ---- */
 
 /* Decodes the record of the entry's service from the tree. NULL: its revision is not that of
  * the wish, or out of memory. The caller frees the record and its extra. */
 struct blx__service *blx__agent_read(
 	const struct blx__agent_entry *entry, const struct blx__tree *tree);
+
+/* ---- agent.c ---- */
 
 /* Returns whether the node's leases are for this boot. */
 static inline bool blx__agent_may_use_lease(const struct blx__agent *agent)

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds and decodes the record of a service as a host sees it. */
+#ifndef BLX_HOST_AGENT_RECORD_H
+#define BLX_HOST_AGENT_RECORD_H
+
+#include "workload/host/run/agent_impl.h"
+
+#define BLX__AGENT_SERVICES_DIR ":services"
+
+uint32_t blx__agent_cluster_version(const struct blx__tree *tree);
+
+/* Returns the item of the service with that key below :services. */
+const struct blx__item *blx__agent_item(
+	const struct blx__tree *tree, const uint8_t *own, size_t own_len);
+
+/* A field that the cluster version lacks is a user's own key, on which no host acts. */
+int blx__agent_decode_into(
+	const struct blx__item *item, uint32_t version, struct blx__service *service);
+
+/* The caller frees the record and its extra. NULL: it is invalid, or out of memory. */
+struct blx__service *blx__agent_decode(const struct blx__item *item, const struct blx__tree *tree);
+
+#endif
