@@ -13,7 +13,6 @@
 #include "core/base/mem.h"
 #include "store/record/service/definition.h"
 #include "store/record/service/ports.h"
-#include "store/record/table/fields.h"
 
 #include <string.h>
 
@@ -242,26 +241,6 @@ static bool choose(struct blx__agent_entry *entry, const struct blx__service *se
 
 /* ---- steps ---------------------------------------------------------------------- */
 
-/* Returns the record behind the entry's wish, without its extra. NULL: it has changed, or out of
- * memory. */
-static struct blx__service *read_service(
-	const struct blx__agent_entry *entry, const struct blx__tree *tree)
-{
-	const struct blx__record *of = blx__record_of(BLX_RECORD_SERVICE);
-	const struct blx__item *item = blx__tree_child(tree, of->dir, entry->service);
-	struct blx__service *service = blx__malloc(sizeof *service);
-
-	if (service == NULL || item == NULL || item->mod_revision != entry->revision ||
-		blx__record_decode(of, blx__item_value(item), item->value_len, service, NULL) !=
-			0) {
-		blx__free(service);
-		return NULL;
-	}
-	blx__free(service->extra);
-	service->extra = NULL;
-	return service;
-}
-
 static void follow_unit(struct blx__agent_entry *entry)
 {
 	struct blx__agent_assigned *assigned = &entry->assigned;
@@ -297,10 +276,11 @@ void blx__agent_assign_step(
 			!entry->assigned.is_exclusive)) {
 		return;
 	}
-	service = read_service(entry, tree);
+	service = blx__agent_read(entry, tree);
 	if (service == NULL || (makes_process(entry, service, step->verb) &&
 				       !(choose(entry, service) && entry->assigned.is_recorded))) {
 		step->verb = 0;
 	}
+	blx__free(service != NULL ? service->extra : NULL);
 	blx__free(service);
 }
