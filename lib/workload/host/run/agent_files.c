@@ -13,7 +13,7 @@
 #include "workload/host/decide/reload.h"
 #include "workload/host/run/agent_inputs.h"
 #include "workload/host/run/agent_ranges.h"
-#include "workload/host/run/saved_sources.h"
+#include "workload/host/run/agent_sources.h"
 
 #include <stdio.h>
 
@@ -23,21 +23,6 @@
 #define LOST_SOURCES                                                                               \
 	"its templates are not kept current, because its definition, a secret or a file has "      \
 	"changed since its start; restart it"
-
-/* A delivery whose templates are not filled. */
-struct sources {
-	struct blx__buf delivery; /* empty: none */
-	int64_t digest;
-	int64_t definition; /* as started_with of the record */
-	uint64_t ports;     /* a digest of those in its variables */
-	uint64_t stamp;     /* of the store's sources when its secrets were resealed; 0: never */
-};
-
-/* As the fields reload_failed and reload_error. */
-struct failure {
-	int64_t digest;
-	char cause[BLX__DETAIL_MAX]; /* empty: none */
-};
 
 /* A call of the units. */
 struct update {
@@ -54,102 +39,10 @@ struct update {
 	char program[sizeof((struct blx__program *)0)->sha256];
 };
 
-struct blx__agent_files {
-	struct blx__reload state;
-	struct update *update;   /* in flight; NULL: none */
-	struct sources running;  /* of the unit; none also if nothing of it is kept current */
-	struct sources starting; /* of the start in flight */
-	struct sources changed;  /* of the change in flight */
-	struct blx__agent_ranges ranges;
-	struct failure refresh; /* valid while state.failed_facts is set */
-	struct failure change;  /* the last one that the running sources have outlasted */
-	bool is_judged;         /* this process knows whether the files are current */
-	bool has_lost_sources;
-
-	/* By the record. */
-	bool has_templates;
-	bool reloads;
-	uint32_t manner; /* a digest of the signal and the test */
-	uint64_t ports;  /* a digest */
-	struct failure recorded;
-};
-
-static void sources_move(struct sources *to, struct sources *from)
-{
-	blx__buf_finish(&to->delivery);
-	*to = *from;
-	*from = (struct sources){.digest = 0};
-}
-
 static bool is_same_failure(const struct failure *a, const struct failure *b)
 {
 	return a->digest == b->digest &&
 	       blx__agent_cause_sum(a->cause) == blx__agent_cause_sum(b->cause);
-}
-
-static void service_free(struct blx__service *service)
-{
-	blx__free(service->extra);
-	blx__free(service);
-}
-
-/* ---- the next process of the member --------------------------------------------- */
-
-/* Call after each change of the running sources. */
-static void save(const struct blx__agent_entry *entry)
-{
-	const struct sources *running = &entry->inputs.files->running;
-	struct blx__buf bytes = {.data = NULL};
-
-	if (entry->agent->saved == NULL) {
-		return;
-	}
-	if (running->delivery.len > 0) {
-		blx__put_u64(&bytes, (uint64_t)entry->wish.epoch);
-		blx__put_u64(&bytes, (uint64_t)running->digest);
-		blx__put_u64(&bytes, (uint64_t)running->definition);
-		blx__put_u64(&bytes, running->ports);
-		blx__put_bytes(&bytes, running->delivery.data, running->delivery.len);
-	}
-	blx__saved_sources_put(entry->agent->saved, entry->service, bytes.data,
-		blx__buf_ok(&bytes) ? bytes.len : 0);
-	blx__buf_finish(&bytes);
-}
-
-static struct blx__reader saved_of(const struct blx__agent_entry *entry)
-{
-	return entry->agent->saved != NULL
-		       ? blx__saved_sources_get(entry->agent->saved, entry->service)
-		       : blx__reader_of("", 0);
-}
-
-/* Takes what an earlier process has saved, if the record says that the unit has started with it. */
-static void restore(struct blx__agent_entry *entry)
-{
-	struct blx__agent_files *files = entry->inputs.files;
-	struct sources saved = {.digest = 0};
-	struct blx__reader reader = saved_of(entry);
-	int64_t epoch = (int64_t)blx__get_u64(&reader);
-	const uint8_t *delivery;
-	size_t len;
-
-	if (files->running.delivery.len > 0 || files->is_judged) {
-		return;
-	}
-	saved.digest = (int64_t)blx__get_u64(&reader);
-	saved.definition = (int64_t)blx__get_u64(&reader);
-	saved.ports = blx__get_u64(&reader);
-	delivery = blx__get_bytes(&reader, reader.len, &len);
-	if (!blx__reader_done(&reader) || epoch != entry->wish.epoch ||
-		saved.digest != entry->inputs.recorded ||
-		saved.definition != entry->wish.started_with) {
-		return;
-	}
-	blx__buf_append(&saved.delivery, delivery, len);
-	sources_move(&files->running, &saved);
-	if (files->recorded.digest != files->running.digest) {
-		files->change = files->recorded;
-	}
 }
 
 /* ---- the record ----------------------------------------------------------------- */
@@ -165,8 +58,8 @@ static void reset(struct blx__agent_files *files)
 	files->change = (struct failure){.digest = 0};
 	files->is_judged = true;
 	files->has_lost_sources = false;
-	sources_move(&files->running, &(struct sources){.digest = 0});
-	sources_move(&files->changed, &(struct sources){.digest = 0});
+	blx__agent_sources_move(&files->running, &(struct sources){.digest = 0});
+	blx__agent_sources_move(&files->changed, &(struct sources){.digest = 0});
 }
 
 void blx__agent_files_drop(struct blx__agent_entry *entry)
@@ -175,7 +68,7 @@ void blx__agent_files_drop(struct blx__agent_entry *entry)
 
 	if (files != NULL) {
 		reset(files);
-		save(entry);
+		blx__agent_sources_save(entry);
 		blx__buf_finish(&files->starting.delivery);
 		blx__agent_ranges_finish(&files->ranges, entry->agent);
 		blx__free(files);
@@ -207,7 +100,7 @@ void blx__agent_files_take(struct blx__agent_entry *entry, const struct blx__ser
 		blx__agent_files_drop(entry);
 	} else if (entry->inputs.files == NULL &&
 		   (is_kept_current(service) || service->reload_error[0] != '\0' ||
-			   saved_of(entry).len > 0)) {
+			   blx__agent_sources_saved(entry).len > 0)) {
 		entry->inputs.files = blx__calloc(1, sizeof *files);
 	}
 	files = entry->inputs.files;
@@ -221,7 +114,7 @@ void blx__agent_files_take(struct blx__agent_entry *entry, const struct blx__ser
 		files->ports = ports_digest(service);
 		files->recorded.digest = service->reload_failed;
 		memcpy(files->recorded.cause, service->reload_error, sizeof files->recorded.cause);
-		restore(entry);
+		blx__agent_sources_restore(entry);
 	}
 }
 
@@ -271,14 +164,6 @@ void blx__agent_files_report(const struct blx__agent_entry *entry, struct blx__s
 
 /* ---- a start -------------------------------------------------------------------- */
 
-/* Returns whether the record has the definition that the unit runs with. */
-static bool has_definition(const struct blx__agent_entry *entry)
-{
-	int64_t started = entry->started_with != 0 ? entry->started_with : entry->wish.started_with;
-
-	return started == 0 || started == entry->wish.command;
-}
-
 /* After a crash, the unit may start with the sources that it had. An operator's restart asks for
  * those of the store. */
 static bool may_start_as_before(const struct blx__agent_entry *entry)
@@ -286,7 +171,8 @@ static bool may_start_as_before(const struct blx__agent_entry *entry)
 	const struct blx__agent_files *files = entry->inputs.files;
 
 	return files->running.delivery.len > 0 && files->running.ports == files->ports &&
-	       has_definition(entry) && entry->wish.restart <= entry->wish.restarted;
+	       blx__agent_sources_have_definition(entry) &&
+	       entry->wish.restart <= entry->wish.restarted;
 }
 
 static bool has_refused(const struct blx__agent_call *call)
@@ -383,9 +269,9 @@ void blx__agent_files_started(struct blx__agent_entry *entry)
 	files->change = change;
 	files->state.failed_change = failed_change;
 	if (is_kept_current(entry->start.service)) {
-		sources_move(&files->running, &files->starting);
+		blx__agent_sources_move(&files->running, &files->starting);
 	}
-	save(entry);
+	blx__agent_sources_save(entry);
 }
 
 /* ---- an update ------------------------------------------------------------------ */
@@ -406,8 +292,8 @@ static void conclude(struct blx__agent_entry *entry, const blx_error *error)
 		entry->inputs.is_known = true;
 		files->has_lost_sources = false;
 		files->change = (struct failure){.digest = 0};
-		sources_move(&files->running, &files->changed);
-		save(entry);
+		blx__agent_sources_move(&files->running, &files->changed);
+		blx__agent_sources_save(entry);
 	}
 	blx__buf_finish(&files->changed.delivery);
 	files->is_judged |= outcome != BLX__RELOAD_POSTPONED;
@@ -489,22 +375,6 @@ static uint64_t facts_of(const struct blx__agent_entry *entry, const struct blx_
 	return facts != 0 ? facts : 1;
 }
 
-/* Reads the sources that the store has for the service. False: out of memory. */
-static bool sources_read(struct sources *sources, const struct blx__agent_entry *entry,
-	const struct blx__tree *tree, const struct blx__service *service)
-{
-	blx__buf_reset(&sources->delivery);
-	blx__delivery_encode(&sources->delivery, service, tree);
-	sources->digest = blx__agent_inputs_digest(entry, tree);
-	sources->definition = blx__service_command_digest(service);
-	sources->ports = entry->inputs.files->ports;
-	if (!blx__buf_ok(&sources->delivery)) {
-		blx__buf_finish(&sources->delivery);
-		return false;
-	}
-	return true;
-}
-
 /* The test runs as a check does. */
 static int update_add_test(struct update *update, const struct blx__service *service)
 {
@@ -527,7 +397,7 @@ static int update_fill(struct update *update, const struct blx__tree *tree,
 	struct blx__agent_files *files = entry->inputs.files;
 	int rv;
 
-	if (is_change && !sources_read(&files->changed, entry, tree, service)) {
+	if (is_change && !blx__agent_sources_read(&files->changed, entry, tree, service)) {
 		return BLX_ENOMEM;
 	}
 	rv = blx__agent_ranges_fill(&files->ranges, entry->agent, tree, service,
@@ -570,69 +440,19 @@ static void update_begin(struct blx__agent_entry *entry, const struct blx__tree 
 
 /* ---- a poll --------------------------------------------------------------------- */
 
-/* Returns whether the store has other sources than the unit. A missing one is no change. */
-static bool has_other_sources(const struct blx__agent_entry *entry, const struct blx__tree *tree)
-{
-	int64_t started = entry->inputs.is_known ? entry->inputs.started : entry->inputs.recorded;
-	int64_t current = blx__agent_inputs_digest(entry, tree);
-
-	return started != 0 && current != 0 && started != current;
-}
-
 /* A failed change is tried again after another put, another signal or test, or another list. */
 static uint64_t change_of(const struct blx__agent_entry *entry, const struct blx__tree *tree)
 {
 	const struct blx__agent_files *files = entry->inputs.files;
 
-	if (!files->reloads || !has_definition(entry) || !has_other_sources(entry, tree) ||
+	if (!files->reloads || !blx__agent_sources_have_definition(entry) ||
+		!blx__agent_sources_are_outdated(entry, tree) ||
 		!blx__agent_inputs_are_reloaded(entry)) {
 		return 0;
 	}
 	return (blx__agent_inputs_stamp(entry) + ((uint64_t)files->manner << 32) +
 		       2 * entry->agent->report.list_generation) |
 	       1;
-}
-
-/* An earlier process has started the unit, and saved nothing. The store may still have the same
- * sources. */
-static void recall(struct blx__agent_entry *entry, const struct blx__tree *tree, bool has_change)
-{
-	struct blx__agent_files *files = entry->inputs.files;
-	bool is_same = has_definition(entry) && blx__agent_inputs_digest(entry, tree) != 0 &&
-		       !has_other_sources(entry, tree);
-	struct blx__service *service;
-
-	files->has_lost_sources = files->has_templates && !is_same;
-	if (!is_same || !(files->has_templates || files->reloads)) {
-		files->is_judged |= !has_change;
-		return;
-	}
-	service = blx__agent_read(entry, tree);
-	if (service != NULL) {
-		(void)sources_read(&files->running, entry, tree, service);
-		save(entry);
-		service_free(service);
-	}
-}
-
-/* The key that has sealed the unit's secrets may be deleted after a rotation. */
-static void reseal(struct blx__agent_entry *entry, const struct blx__tree *tree)
-{
-	struct sources *running = &entry->inputs.files->running;
-	struct blx__service *service;
-
-	(void)blx__agent_inputs_digest(entry, tree);
-	if (running->delivery.len == 0 || running->stamp == blx__agent_inputs_stamp(entry)) {
-		return;
-	}
-	service = blx__agent_read(entry, tree);
-	if (service != NULL) {
-		if (blx__delivery_reseal(&running->delivery, service, tree)) {
-			running->stamp = blx__agent_inputs_stamp(entry);
-			save(entry);
-		}
-		service_free(service);
-	}
 }
 
 void blx__agent_files_poll(struct blx__agent_entry *entry, const struct blx__tree *tree)
@@ -648,7 +468,7 @@ void blx__agent_files_poll(struct blx__agent_entry *entry, const struct blx__tre
 	}
 	if (!blx__agent_wish_is_to_run(wish)) {
 		reset(files);
-		save(entry);
+		blx__agent_sources_save(entry);
 		blx__agent_ranges_finish(&files->ranges, entry->agent);
 		return;
 	}
@@ -661,9 +481,9 @@ void blx__agent_files_poll(struct blx__agent_entry *entry, const struct blx__tre
 			agent->ops->is_current == NULL || agent->ops->is_current(agent->data)};
 	if (files->running.delivery.len == 0 && view.phase == BLX__UNIT_IS_RUNNING &&
 		view.is_current) {
-		recall(entry, tree, view.change != 0);
+		blx__agent_sources_recall(entry, tree, view.change != 0);
 	}
-	reseal(entry, tree);
+	blx__agent_sources_reseal(entry, tree);
 	view.facts = files->running.delivery.len > 0 ? facts_of(entry, tree) : 0;
 	action = blx__reload_poll(&files->state, &view);
 	if (action != BLX__RELOAD_WAIT) {
