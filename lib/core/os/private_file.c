@@ -12,22 +12,13 @@ int blx__private_write(const struct blx__files *files, const char *dir, const ch
 	const char *text, blx_error *error)
 {
 	BLX__CLEANUP_FREE char *path = blx__strjoin(dir, "/", name);
-	BLX__CLEANUP_FREE char *next = path != NULL ? blx__strjoin(path, ".", "new") : NULL;
 	int rv;
 
-	if (path == NULL || next == NULL) {
+	if (path == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "write %s/%s: out of memory", dir, name);
 	}
-	(void)files->ops->remove(files, next, NULL); /* left by a crash */
-	rv = blx__small_file_make(files, next, text, error);
-	if (rv == 0) {
-		rv = files->ops->rename(files, next, path, error);
-	}
-	if (rv != 0) {
-		(void)files->ops->remove(files, next, NULL); /* the first error is returned */
-		return rv;
-	}
-	return files->ops->sync_dir(files, dir, error);
+	rv = blx__small_file_replace(files, path, text, strlen(text), BLX__SYNCED, error);
+	return rv != 0 ? rv : files->ops->sync_dir(files, dir, error);
 }
 
 /* Replaces len bytes by their text. Bundles and credentials pass through editors and mail. */

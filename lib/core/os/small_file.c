@@ -2,11 +2,12 @@
 #include "core/os/small_file.h"
 
 #include "core/base/assert.h"
+#include "core/base/mem.h"
 
 #include <string.h>
 
-int blx__small_file_make(
-	const struct blx__files *files, const char *path, const char *text, blx_error *error)
+static int make(const struct blx__files *files, const char *path, const void *data, size_t len,
+	enum blx__durability durability, blx_error *error)
 {
 	struct blx__file *file;
 	int rv = files->ops->open(files, path,
@@ -15,13 +16,39 @@ int blx__small_file_make(
 	if (rv != 0) {
 		return rv;
 	}
-	rv = files->ops->write(file, text, strlen(text), 0, error);
-	if (rv == 0) {
+	rv = files->ops->write(file, data, len, 0, error);
+	if (rv == 0 && durability == BLX__SYNCED) {
 		rv = files->ops->sync(file, error);
 	}
 	files->ops->close(file);
 	if (rv != 0) {
 		(void)files->ops->remove(files, path, NULL); /* the first error is returned */
+	}
+	return rv;
+}
+
+int blx__small_file_make(
+	const struct blx__files *files, const char *path, const char *text, blx_error *error)
+{
+	return make(files, path, text, strlen(text), BLX__SYNCED, error);
+}
+
+int blx__small_file_replace(const struct blx__files *files, const char *path, const void *data,
+	size_t len, enum blx__durability durability, blx_error *error)
+{
+	BLX__CLEANUP_FREE char *next = blx__strjoin(path, ".", "new");
+	int rv;
+
+	if (next == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "write %s: out of memory", path);
+	}
+	(void)files->ops->remove(files, next, NULL); /* left by a crash */
+	rv = make(files, next, data, len, durability, error);
+	if (rv == 0) {
+		rv = files->ops->rename(files, next, path, error);
+	}
+	if (rv != 0) {
+		(void)files->ops->remove(files, next, NULL); /* the first error is returned */
 	}
 	return rv;
 }

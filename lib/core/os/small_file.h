@@ -14,6 +14,13 @@
 int blx__small_file_make(
 	const struct blx__files *files, const char *path, const char *text, blx_error *error);
 
+enum blx__durability { BLX__UNSYNCED, BLX__SYNCED };
+
+/* Replaces the file by a rename of PATH.new, so a reader sees the old bytes or the new ones. It
+ * does not sync the directory. */
+int blx__small_file_replace(const struct blx__files *files, const char *path, const void *data,
+	size_t len, enum blx__durability durability, blx_error *error);
+
 /* Reads at most size - 1 bytes, and terminates them by a 0. flags: BLX__OPEN_READ or
  * BLX__OPEN_SECRET. */
 int blx__small_file_read(const struct blx__files *files, const char *path, unsigned flags,

@@ -4,7 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
-#include "core/os/files.h"
+#include "core/os/small_file.h"
 
 #define FILE_NAME "unit-sources"
 
@@ -32,29 +32,13 @@ static void read_all(struct blx__sources_file *file)
 	blx__saved_sources_decode(&file->saved, file->boot, bytes, len);
 }
 
-static int replace(struct blx__sources_file *file)
-{
-	const struct blx__files *files = file->env->files;
-	struct blx__file *opened;
-	int rv = files->ops->open(files, file->next_path,
-		BLX__OPEN_WRITE | BLX__OPEN_CREATE | BLX__OPEN_EXCLUSIVE, &opened, &file->error);
-
-	if (rv != 0) {
-		return rv;
-	}
-	rv = files->ops->write(opened, file->bytes.data, file->bytes.len, 0, &file->error);
-	files->ops->close(opened);
-	return rv != 0 ? rv : files->ops->rename(files, file->next_path, file->path, &file->error);
-}
-
 static void write_all(struct blx__work *work)
 {
 	struct blx__sources_file *file = work->data;
 	const struct blx__files *files = file->env->files;
 
-	(void)files->ops->remove(files, file->next_path, NULL); /* left by a crash */
-	if (file->bytes.len == 0 || replace(file) != 0) {
-		(void)files->ops->remove(files, file->next_path, NULL);
+	if (file->bytes.len == 0 || blx__small_file_replace(files, file->path, file->bytes.data,
+					    file->bytes.len, BLX__UNSYNCED, &file->error) != 0) {
 		(void)files->ops->remove(files, file->path, NULL);
 	}
 }
@@ -86,8 +70,7 @@ struct blx__sources_file *blx__sources_file_open(
 	file->env = env;
 	file->boot = boot;
 	file->path = blx__strjoin(data_dir, "/", FILE_NAME);
-	file->next_path = blx__strjoin(data_dir, "/", FILE_NAME ".new");
-	if (file->path == NULL || file->next_path == NULL) {
+	if (file->path == NULL) {
 		blx__sources_file_destroy(file);
 		return NULL;
 	}
@@ -125,7 +108,6 @@ void blx__sources_file_destroy(struct blx__sources_file *file)
 	if (file != NULL) {
 		blx__saved_sources_finish(&file->saved);
 		blx__free(file->path);
-		blx__free(file->next_path);
 		blx__free(file);
 	}
 }

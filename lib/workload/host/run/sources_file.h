@@ -12,8 +12,7 @@
 struct blx__sources_file {
 	struct blx__saved_sources saved;
 	struct blx__env *env; /* borrowed */
-	char *path;           /* owned, like the next */
-	char *next_path;
+	char *path;           /* owned */
 	int64_t boot;
 	struct blx__work work;
 	struct blx__buf bytes; /* that the work writes */
