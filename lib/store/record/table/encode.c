@@ -101,28 +101,14 @@ json_t *blx__field_write(const struct blx__field *field, const void *base)
 	return blx__field_write_value(field, at(base, field->at), blx__field_count(field, base));
 }
 
-bool blx__field_has_default(const struct blx__field *field, const void *base)
+bool blx__fields_have_defaults(const struct blx__record *record, const void *base)
 {
-	switch (field->type) {
-	case BLX__FIELD_TEXT:
-	case BLX__FIELD_DICT:
-		return *(const char *)at(base, field->at) == '\0';
-	case BLX__FIELD_ENUM:
-	case BLX__FIELD_BOOL:
-		return *(const int *)at(base, field->at) == 0;
-	case BLX__FIELD_INTEGER:
-	case BLX__FIELD_TIME:
-		return *(const int64_t *)at(base, field->at) == 0;
-	case BLX__FIELD_OBJECT:
-		for (size_t i = 0; i < field->of->count; i++) {
-			if (!blx__field_has_default(&field->of->fields[i], at(base, field->at))) {
-				return false;
-			}
+	for (size_t i = 0; i < record->count; i++) {
+		if (!blx__field_has_default(&record->fields[i], base)) {
+			return false;
 		}
-		return true;
-	default:
-		return *(const size_t *)at(base, field->count_at) == 0;
 	}
+	return true;
 }
 
 /* Adds the unknown fields as they were read. They never replace a known field. */

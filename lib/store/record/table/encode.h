@@ -5,8 +5,31 @@
 
 #include "store/record/table/fields.h"
 
-/* Returns whether the field has its default in the struct at base. */
-bool blx__field_has_default(const struct blx__field *field, const void *base);
+bool blx__fields_have_defaults(const struct blx__record *record, const void *base);
+
+/* Returns whether the field has its default in the struct at base. It is inline, because a list of
+ * services asks this for some 100 fields of each. */
+/* NOLINTNEXTLINE(misc-no-recursion): the tables of fields bound the depth */
+static inline bool blx__field_has_default(const struct blx__field *field, const void *base)
+{
+	const void *value = (const char *)base + field->at;
+
+	switch (field->type) {
+	case BLX__FIELD_TEXT:
+	case BLX__FIELD_DICT:
+		return *(const char *)value == '\0';
+	case BLX__FIELD_ENUM:
+	case BLX__FIELD_BOOL:
+		return *(const int *)value == 0;
+	case BLX__FIELD_INTEGER:
+	case BLX__FIELD_TIME:
+		return *(const int64_t *)value == 0;
+	case BLX__FIELD_OBJECT:
+		return blx__fields_have_defaults(field->of, value);
+	default:
+		return *(const size_t *)(const void *)((const char *)base + field->count_at) == 0;
+	}
+}
 
 /* Returns the number of items of a list in the struct at base; 0 for any other field. */
 static inline size_t blx__field_count(const struct blx__field *field, const void *base)

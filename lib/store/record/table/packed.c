@@ -26,31 +26,30 @@ struct blx__packed {
 	struct slot slots[]; /* one for each field of the table; the values follow */
 };
 
-/* Returns 0 for a default, unless the field is always written. Most of a record's fields have
- * theirs, so each type tests that itself. */
+/* Returns 0 for a default, unless the field is always written. */
 static size_t len_of(const struct blx__field *field, const char *base)
 {
 	const char *text = base + field->at;
-	const void *value = text;
 
+	if (blx__field_has_default(field, base) && !field->always) {
+		return 0;
+	}
 	switch (field->type) {
 	case BLX__FIELD_TEXT:
-		return text[0] != '\0' || field->always ? strlen(text) + 1 : 0;
+		return strlen(text) + 1;
 	case BLX__FIELD_DICT:
-		return text[0] != '\0' || field->always ? blx__dict_len(text) + 1 : 0;
+		return blx__dict_len(text) + 1;
 	case BLX__FIELD_WORDS:
 		return blx__words_len(text, blx__field_count(field, base));
 	case BLX__FIELD_ENUM:
 	case BLX__FIELD_BOOL:
-		return *(const int *)value != 0 || field->always ? sizeof(int) : 0;
+		return sizeof(int);
 	case BLX__FIELD_INTEGER:
-		return *(const int64_t *)value != 0 || field->always ? sizeof(int64_t) : 0;
+		return sizeof(int64_t);
 	case BLX__FIELD_TIME:
-		return *(const int64_t *)value != 0 || field->always
-			       ? sizeof(struct blx__packed_time)
-			       : 0;
+		return sizeof(struct blx__packed_time);
 	case BLX__FIELD_OBJECT:
-		return field->always || !blx__field_has_default(field, base) ? field->size : 0;
+		return field->size;
 	default:
 		return field->size * blx__field_count(field, base);
 	}
