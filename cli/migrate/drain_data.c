@@ -1,51 +1,64 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "migrate/drain_data.h"
 
-#include <string.h>
-
 /* The wait for a drain asks this often whether the drain can go on. */
 #define SLICE_MS 1000
 
-static bool has_local_data(const json_t *service, const char *node)
+static bool has_local_data(const json_t *service)
 {
 	const json_t *data = json_object_get(service, "data");
 
-	return status_is(service, "owner", node) && status_is(service, "wanted", "Running") &&
+	return status_is(service, "wanted", "Running") &&
 	       (!status_has(service, "job_state") || status_is(service, "job_state", "None")) &&
 	       status_has_text(data, "path") && !status_flag(data, "shared") &&
 	       !status_has_text(data, "drbd") && !status_flag(data, "replicated");
 }
 
+/* Returns an object with the services that the node owns: true for those with local data. It is
+ * empty if they cannot be read. The caller frees it. */
+static json_t *list_owned(blx_client *client, const char *node, uint32_t timeout_ms)
+{
+	blx_list_opts opts = {sizeof opts, .timeout_ms = timeout_ms};
+	json_t *owned = json_object();
+	blx_list *list = NULL;
+
+	(void)blx_list_children(client, "/:services", &opts, &list, NULL);
+	FOREACH_ENTRY (entry, list) {
+		json_t *service = entry.value != NULL
+					  ? json_loadb(entry.value, entry.value_len, 0, NULL)
+					  : NULL;
+
+		if (status_is(service, "owner", node)) {
+			(void)json_object_set_new_nocheck(
+				owned, entry.name, json_boolean(has_local_data(service)));
+		}
+		json_decref(service);
+	}
+	blx_list_free(list);
+	return owned;
+}
+
 bool drain_hint_local_data(struct ctx *ctx, const char *node)
 {
 	const blx_record *host = ctx_record(ctx, BLX_RECORD_HOST, node, READ_LATEST(ctx));
-	blx_list_opts opts = {sizeof opts, .timeout_ms = ctx_left_ms(ctx)};
-	blx_list *list = NULL;
+	json_t *owned;
 	bool has_any = false;
 
 	if (host != NULL && blx_record_integer(host, "copy_data") == 1) {
 		return false;
 	}
-	(void)blx_list_children(ctx->client, "/:services", &opts, &list, NULL);
-	FOREACH_ENTRY (entry, list) {
-		json_t *service =
-			entry.value != NULL && memmem(entry.value, entry.value_len, "\"data\"",
-						       strlen("\"data\"")) != NULL
-				? json_loadb(entry.value, entry.value_len, 0, NULL)
-				: NULL;
-
-		if (has_local_data(service, node)) {
-			hint(ctx, "%s cannot move: only %s has its data", entry.name, node);
+	owned = list_owned(ctx->client, node, ctx_left_ms(ctx));
+	FOREACH_FIELD (name, is_local, owned) {
+		if (json_is_true(is_local)) {
+			hint(ctx, "%s cannot move: only %s has its data", name, node);
 			has_any = true;
 		}
-		json_decref(service);
 	}
-	blx_list_free(list);
+	json_decref(owned);
 	if (has_any) {
 		hint(ctx,
 			"--copy-data takes the data along. A reboot stops such a service cleanly, "
-			"and "
-			"it starts again after \"blixard node undrain %s\"",
+			"and it starts again after \"blixard node undrain %s\"",
 			node);
 	}
 	return has_any;
@@ -54,24 +67,14 @@ bool drain_hint_local_data(struct ctx *ctx, const char *node)
 /* Any other service may still leave, for example when another node has booted. */
 static bool owns_only_local_data(blx_client *client, const char *node)
 {
-	blx_list_opts opts = {sizeof opts, .timeout_ms = SLICE_MS};
-	blx_list *list = NULL;
-	bool is_so = blx_list_children(client, "/:services", &opts, &list, NULL) == 0;
-	bool has_any = false;
+	json_t *owned = list_owned(client, node, SLICE_MS);
+	bool is_so = json_object_size(owned) > 0;
 
-	FOREACH_ENTRY (entry, list) {
-		json_t *service = is_so && entry.value != NULL
-					  ? json_loadb(entry.value, entry.value_len, 0, NULL)
-					  : NULL;
-
-		if (status_is(service, "owner", node)) {
-			is_so = has_local_data(service, node);
-			has_any = true;
-		}
-		json_decref(service);
+	FOREACH_FIELD (name, is_local, owned) {
+		is_so = is_so && json_is_true(is_local);
 	}
-	blx_list_free(list);
-	return is_so && has_any;
+	json_decref(owned);
+	return is_so;
 }
 
 static bool has_drain_failed(blx_client *client, const char *node)
