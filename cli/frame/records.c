@@ -224,10 +224,12 @@ static const char *note_of(const struct ctx *ctx, const json_t *record)
 	return note;
 }
 
-const char *record_note(
-	const struct ctx *ctx, const blx_record *record, const struct verdict *verdict)
+/* The stored value has few fields. The record with all its defaults would cost ten times as much.
+ */
+const char *record_note(const struct ctx *ctx, const blx_list_entry *entry,
+	const blx_record *record, const struct verdict *verdict)
 {
-	json_t *root = record_whole(record);
+	json_t *root = record_json(blx_record_kind_of(record), entry->value, entry->value_len);
 	const char *note;
 
 	add_remarks(root, record, verdict);

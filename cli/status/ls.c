@@ -215,13 +215,13 @@ static bool is_derived(
 	       has_row(overview, KIND_JOB, name);
 }
 
-static void add_record(struct overview *overview, int kind, const char *name,
+static void add_record(struct overview *overview, int kind, const blx_list_entry *entry,
 	const blx_record *record, const struct verdict *verdict)
 {
 	const struct ctx *ctx = overview->ctx;
 	const char *verdict_name = blx__verdicts_name(verdict->verdict);
-	json_t *row = add_row(
-		overview, kind, name, state_of(verdict_name), record_note(ctx, record, verdict));
+	json_t *row = add_row(overview, kind, entry->name, state_of(verdict_name),
+		record_note(ctx, entry, record, verdict));
 
 	add_fields(ctx, row,
 		json_pack("{s:s, s:o, s:i, s:i}", "verdict", verdict_name, "cause",
@@ -249,7 +249,7 @@ static void add_records(struct overview *overview, int kind, int record_kind)
 			(void)add_row(overview, kind, entry.name, "Invalid", ctx->error->message);
 		} else if (!is_derived(overview, kind, entry.name, record)) {
 			blx__verdicts_ask(&verdicts, entry.name, record, &verdict);
-			add_record(overview, kind, entry.name, record, &verdict);
+			add_record(overview, kind, &entry, record, &verdict);
 		}
 		blx_record_free(record);
 	}

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Bounds the instructions and the heap that "status" takes for each service.
+"""Bounds the instructions and the heap that "status" takes for each service, and the instructions of "ls".
 
 doctor.py BLIXARD SITE                 the test; SITE is the program of site.c
 doctor.py BLIXARD SITE --times COUNT   CPU time and peak memory with COUNT services, as medians of five runs
@@ -70,6 +70,11 @@ KINDS = {'stopped service': (stopped, 36000, 500), 'running service': (running, 
          'running copy': (copy, 71000, 1800)}
 
 
+# The bound is for the whole command, of which the dynamic linker takes 12 million.
+LS_COUNT = 300
+LS_INSTRUCTIONS = 85_000_000
+
+
 class Site:
     def __init__(self, member, folder):
         self.member, self.folder = member, folder
@@ -84,7 +89,7 @@ class Site:
     def run(self, *words, tool=()):
         done = subprocess.run([*tool, BLIXARD, '--socket', self.folder / 'socket', '--timeout', '60s', *words],
                               capture_output=True, text=True, check=False)
-        assert 'no voter has the module' in done.stdout, done  # site.c has no scheduler
+        assert words == ('ls',) or 'no voter has the module' in done.stdout, done  # site.c has no scheduler
         return done
 
 
@@ -124,24 +129,37 @@ def peak_heap(site):
     return max(map(int, re.findall(r'mem_heap_B=(\d+)', (site.folder / 'heap').read_text())))
 
 
+def count_instructions(site, verb):
+    """Returns them, and the output."""
+    done = site.run(verb, tool=['valgrind', '--tool=cachegrind', '--cache-sim=no', '--cachegrind-out-file=/dev/null'])
+    return int(re.search(r'I\s+refs:\s+([\d,]+)', done.stderr)[1].replace(',', '')), done.stdout
+
+
 def count_costs(make, count, heap_bound=math.inf):
     """A page that arrives in two reads takes a further buffer of 256 KiB. That depends on the scheduler, not on the
     count, so a peak above the bound is measured again."""
     with site_with(make, count) as site:
-        counted = site.run('status', tool=['valgrind', '--tool=cachegrind', '--cache-sim=no',
-                                           '--cachegrind-out-file=/dev/null'])
-        assert f'{count} defined' in counted.stdout or count == 0, counted.stdout
+        instructions, printed = count_instructions(site, 'status')
+        assert f'{count} defined' in printed or count == 0, printed
         heaps = [peak_heap(site)]
         while heaps[-1] > heap_bound and len(heaps) < 5:
             heaps.append(peak_heap(site))
-        return int(re.search(r'I\s+refs:\s+([\d,]+)', counted.stderr)[1].replace(',', '')), min(heaps)
+        return instructions, min(heaps)
+
+
+def check_ls():
+    with site_with(running, LS_COUNT) as site:
+        instructions, printed = count_instructions(site, 'ls')
+    assert printed.count(' 1/1 ') == LS_COUNT, printed
+    print(f'{instructions} instructions for "ls" with {LS_COUNT} services; at most {LS_INSTRUCTIONS}')
+    return instructions > LS_INSTRUCTIONS
 
 
 def check_bounds():
     # Valgrind counts each byte of a "rep stosb" or "rep movsb", which only some CPUs use.
     os.environ['GLIBC_TUNABLES'] = ':'.join(f'glibc.cpu.x86_rep_{op}_threshold=1000000' for op in ('stosb', 'movsb'))
     empty = count_costs(stopped, 0)
-    failed = False
+    failed = check_ls()
     for kind, (make, *bounds) in KINDS.items():
         costs = count_costs(make, COUNT, empty[1] + bounds[1] * COUNT)
         for what, most, low, high in zip(('instructions', 'bytes of heap'), bounds, empty, costs):
