@@ -182,7 +182,7 @@ static int add_page(struct status *status, const blx_list *list, char after[BLX_
 }
 
 static int list_page(blx_client *client, const char *path, const blx_read_opts *read,
-	uint64_t until_ns, const char *after, blx_list **ret_list, blx_error *error)
+	uint64_t until_ns, const char *after, uint32_t limit, blx_list **ret_list, blx_error *error)
 {
 	blx_list_opts opts = BLX_LIST_OPTS_INIT;
 
@@ -190,14 +190,23 @@ static int list_page(blx_client *client, const char *path, const blx_read_opts *
 	opts.consistency = read->consistency;
 	opts.min_revision = read->min_revision;
 	opts.max_age_ms = read->max_age_ms;
-	opts.limit = after != NULL ? PAGE : 0;
+	opts.limit = limit;
 	opts.after = after;
 	return blx_list_children(client, path, &opts, ret_list, error);
+}
+
+/* A page goes on with the services that follow the copies. So the first one has only the wanted
+ * copies, the address, and one more entry, which shows the end. */
+static uint32_t first_page_of(const struct blx__deployment *record)
+{
+	return record->is_on_each_node || record->copies > PAGE - 2 ? PAGE
+								    : (uint32_t)record->copies + 2;
 }
 
 static int read_copies(struct status *status, blx_client *client, const blx_read_opts *read,
 	uint64_t until_ns, blx_error *error)
 {
+	uint32_t limit = first_page_of(&status->record);
 	char after[BLX__PATH_TEXT_SIZE];
 	int rv = 0;
 
@@ -209,7 +218,8 @@ static int read_copies(struct status *status, blx_client *client, const blx_read
 	while (rv == 0 && after[0] != '\0') {
 		blx_list *list = NULL;
 
-		rv = list_page(client, "/:services", read, until_ns, after, &list, error);
+		rv = list_page(client, "/:services", read, until_ns, after, limit, &list, error);
+		limit = PAGE;
 		rv = rv != 0 ? rv : add_page(status, list, after, error);
 		blx_list_free(list);
 	}
@@ -434,7 +444,7 @@ static int describe_all(struct status *status, blx_client *client, const blx_rea
 	uint64_t until_ns = blx__until_ns(read->timeout_ms);
 	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
 	blx_list *list = NULL;
-	int rv = list_page(client, "/" BLX__DEPLOYMENTS_DIR, read, until_ns, NULL, &list, error);
+	int rv = list_page(client, "/" BLX__DEPLOYMENTS_DIR, read, until_ns, NULL, 0, &list, error);
 
 	for (size_t i = 0; rv == 0 && blx_list_at(list, i, &entry) == 0; i++) {
 		int code = entry.has_value ? blx__deployment_decode(entry.value, entry.value_len,
