@@ -444,7 +444,7 @@ foreach name : ['partition', 'paused-leader', 'killed-leader', 'restarted-all', 
   'same-snapshot-name', 'start-with-full-log', 'space-after-join', 'lost-disk-joiner', 'dead-connection',
   'watch-below-floor', 'space-returns', 'two-snapshot-files',
   'leave-absent', 'leave-by-autopilot', 'leave-by-force', 'leave-crashes', 'leave-given-up', 'leave-old-map',
-  'full-group-leader', 'leave-last-voter', 'leave-refused', 'remove-behind-change',
+  'full-group-leader', 'woken-follower', 'leave-last-voter', 'leave-refused', 'remove-behind-change',
   'leave-missing-link', 'leave-overlapping', 'leave-uncommitted', 'leave-without-quorum']
   test('sim-story-' + name, blixard_sim, args: ['--story', files('stories/' + name + '.story')],
     suite: 'sim')

@@ -26,6 +26,7 @@ struct sim_stage {
 	bool is_async; /* the current line does not wait for its request */
 	char *answer;  /* borrowed while a line is done: where its answer goes */
 	size_t answer_size;
+	uint64_t group_term; /* at the last query "elections"; 0: there was none */
 };
 
 /* False: it cannot be founded, and the world says why. The last two: as in the plan. */

@@ -149,6 +149,14 @@ bool sim_stage_query_group(struct sim_stage *stage, const char *query,
 		return true;
 	}
 	replica = blx__shards_replica(shards, number);
+	if (strcmp(query, "elections") == 0 && replica != NULL) {
+		uint64_t term = blx__group_term(replica->group);
+
+		(void)snprintf(stage->answer, stage->answer_size, "%" PRIu64,
+			stage->group_term != 0 ? term - stage->group_term : 0);
+		stage->group_term = term;
+		return true;
+	}
 	if (strcmp(query, "wanted") == 0) {
 		set = shards->map != NULL ? shards->map->groups[number].wanted : set;
 	} else if (strcmp(query, "leavers") == 0) {

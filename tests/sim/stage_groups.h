@@ -17,6 +17,7 @@ void sim_stage_describe_replica(
 /* Answers with the members that this member knows as the group's "voters" or "leader" by its
  * replica, as "wanted" by its map, or as "reported" by the leader. "leavers" are those of
  * the map, for any group. "led" counts the groups from 1 to number that this member leads.
+ * "elections" counts the terms that have begun since that query was last made.
  * False: no such query. */
 bool sim_stage_query_group(struct sim_stage *stage, const char *query,
 	const struct sim_member *member, unsigned number);

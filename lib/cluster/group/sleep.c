@@ -36,6 +36,11 @@ bool blx__group_follow_asleep(struct blx__group *group, uint64_t leader, uint64_
 {
 	if (blx__raft_leader(group->info.raft) == leader && has_applied_all(group) &&
 		blx__raft_committed(group->info.raft) == commit) {
+		/* The beat counts as a heartbeat. Otherwise the short times for which a candidate
+		 * wakes this follower would add up to an election timeout. */
+		if (!blx__io_is_asleep(group->io)) {
+			blx__io_sleeping_leader(group->io, leader, commit);
+		}
 		blx__contact_note(group, blx__group_now_ns(group));
 		blx__io_sleep(group->io);
 		return true;

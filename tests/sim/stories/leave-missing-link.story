@@ -4,11 +4,18 @@
 > members 3
 > lead A
 ok
-> set A /:shards/data {"prefix":"/data","slots":3,"groups":[1,2,3]}
+> set A /:shards/data {"prefix":"/data","slots":6,"groups":[1,2,3,4,5,6]}
 ok
 > run 8000
+
+# Each member leads two groups, so one of those of B is to go to C.
+
 > cut B C
-> until group leader A 3 = B
+> run 3000
+> group led B 6
+2
+> group led C 6
+2
 > remove B A
 ok
 > group voters A 2
