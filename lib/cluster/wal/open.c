@@ -473,7 +473,7 @@ static int prepare(struct blx__wal *wal, const struct blx__wal_opts *opts)
 	blx_error_init(&wal->full_error);
 	blx__list_init(&wal->pending);
 	blx__list_init(&wal->refused);
-	blx__wal_refused_init(wal);
+	blx__wal_posts_init(wal);
 	blx__wal_batch_init(&wal->batch);
 	blx__timer_init(&wal->mark_timer, NULL, wal);
 	blx__timer_init(&wal->space_timer, NULL, wal);

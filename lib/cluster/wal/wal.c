@@ -471,7 +471,7 @@ static void close_start(struct blx__wal *wal)
 {
 	if (!wal->closing || wal->close_job.busy || wal->batch_job.busy || wal->keep_job.busy ||
 		wal->mark_job.busy || !blx__list_empty(&wal->pending) ||
-		!blx__list_empty(&wal->refused)) {
+		!blx__list_empty(&wal->refused) || wal->advance_post.queued) {
 		return;
 	}
 	blx__timer_stop(wal->env, &wal->mark_timer);
@@ -502,8 +502,14 @@ void blx__wal_advance(struct blx__wal *wal)
 	close_start(wal);
 }
 
-void blx__wal_refused_init(struct blx__wal *wal)
+static void on_advance_post(struct blx__post *post)
 {
+	blx__wal_advance(post->data);
+}
+
+void blx__wal_posts_init(struct blx__wal *wal)
+{
+	blx__post_init(&wal->advance_post, on_advance_post, wal);
 	blx__post_init(&wal->refused_post, refused_run, wal);
 }
 
@@ -548,6 +554,12 @@ static void take(struct blx__wal *wal, struct blx__wal_req *req, struct blx__wal
 	blx__wal_tail_move(wal, op);
 	blx__list_push_back(&wal->pending, &op->link);
 	wal->pending_size += blx__wal_op_need(op);
+	/* One packet or round brings the entries of many groups. If the first began a batch, the
+	 * others would wait for a second sync. */
+	if (op->type == BLX__WAL_ENTRY && op->group != BLX__SYSTEM_GROUP && !wal->batch_job.busy) {
+		blx__env_post(wal->env, &wal->advance_post);
+		return;
+	}
 	batch_start(wal);
 	keep_start(wal);
 }

@@ -81,6 +81,7 @@ struct blx__wal {
 	uint64_t confirmed_lsn; /* the last record that is durable */
 
 	struct blx__list pending;       /* of struct blx__wal_op */
+	struct blx__post advance_post;  /* starts their batch at the end of the loop's turn */
 	uint64_t *tails;                /* owned; the index of each group's next entry after all
 					 * requests so far */
 	struct blx__wal_loaded *loaded; /* owned; one for each group */
@@ -106,7 +107,7 @@ struct blx__wal {
 };
 
 void blx__wal_destroy(struct blx__wal *wal);
-void blx__wal_refused_init(struct blx__wal *wal);
+void blx__wal_posts_init(struct blx__wal *wal);
 
 /* Updates the recycler, which must be idle. Returns whether it has a step to run. */
 bool blx__wal_keep_plan(struct blx__wal *wal);

@@ -31,6 +31,24 @@ Test(wal, what_waits_for_one_write_goes_out_with_the_next, .init = begin, .fini 
 	world_close(world);
 }
 
+Test(wal, the_entries_of_many_groups_in_one_turn_share_a_write, .init = begin, .fini = end)
+{
+	uint64_t writes = world->fake.writes;
+
+	for (unsigned group = 1; group < GROUPS; group++) {
+		world_append(world, group, 1, 256);
+	}
+	while (world->acked == 0) {
+		cr_assert(fake_step(&world->fake));
+	}
+	cr_assert_eq(world->acked, GROUPS - 1);
+	cr_assert_eq(world->fake.writes, writes + 1);
+
+	world_append(world, 1, 1, 256); /* the log closes within that turn */
+	world_reopen(world);
+	world_close(world);
+}
+
 Test(wal, gives_back_all_it_was_given, .init = begin, .fini = end)
 {
 	world_append(world, 0, 4, 100);
