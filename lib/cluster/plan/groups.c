@@ -3,6 +3,8 @@
 
 #include "core/base/assert.h"
 
+#include <string.h>
+
 /* Groups that may move a replica only for balance, at the same time. Each is a copy of its data. */
 #define BALANCING_MAX 2
 
@@ -21,6 +23,8 @@ struct look {
 	const struct blx__groups_facts *facts;
 	struct blx__shard_map *map;
 	unsigned group; /* whose replicas are being chosen */
+	/* How many replicas the map wants on each member, in the order of the facts. */
+	uint8_t replicas[BLX__PREFER_MEMBERS_MAX];
 };
 
 static const struct blx__holder_facts *member_of(const struct look *look, uint64_t id)
@@ -42,47 +46,68 @@ static bool is_ready(const struct blx__holder_facts *member)
 
 /* ---- replicas ------------------------------------------------------------------- */
 
-static unsigned replicas_on(const struct look *look, uint64_t id)
+/* The members of a set that the cluster has. */
+struct holders {
+	const struct blx__holder_facts *list[BLX__REPLICAS_MAX + 1];
+	unsigned count;
+};
+
+static struct holders holders_of(const struct look *look, const struct blx__replicas *set)
 {
-	unsigned count = 0;
-	unsigned i;
+	struct holders holders = {.count = 0};
 
-	for (i = 1; i < BLX__GROUPS_MAX; i++) {
-		count += blx__replicas_have(&look->map->groups[i].wanted, id);
-	}
-	return count;
-}
-
-static bool has_preferred(const struct look *look, const struct blx__replicas *set)
-{
-	unsigned i;
-
-	for (i = 0; i < set->count; i++) {
+	for (unsigned i = 0; i < set->count; i++) {
 		const struct blx__holder_facts *member = member_of(look, set->ids[i]);
 
-		if (member != NULL && member->ranks[look->group] == 0) {
+		if (member != NULL) {
+			holders.list[holders.count++] = member;
+		}
+	}
+	return holders;
+}
+
+/* Call before costs are asked for, and after each change of the wanted members. */
+static void count_replicas(struct look *look)
+{
+	PRE(look->facts->members_count <= BLX__PREFER_MEMBERS_MAX);
+
+	memset(look->replicas, 0, sizeof look->replicas);
+	for (unsigned i = 1; i < BLX__GROUPS_MAX; i++) {
+		struct holders holders = holders_of(look, &look->map->groups[i].wanted);
+
+		for (unsigned k = 0; k < holders.count; k++) {
+			look->replicas[holders.list[k] - look->facts->members]++;
+		}
+	}
+}
+
+static bool has_preferred(const struct look *look, const struct holders *holders)
+{
+	for (unsigned i = 0; i < holders->count; i++) {
+		if (holders->list[i]->ranks[look->group] == 0) {
 			return true;
 		}
 	}
 	return false;
 }
 
-/* Returns the cost of a replica on the member, beside those of the set. */
-static unsigned cost_of(const struct look *look, const struct blx__replicas *set,
+/* Returns the cost of a replica on the member, beside those of the holders. */
+static unsigned cost_of(const struct look *look, const struct holders *holders,
 	const struct blx__holder_facts *member)
 {
-	unsigned cost = replicas_on(look, member->id) - blx__replicas_have(set, member->id);
-	unsigned i;
+	unsigned cost = look->replicas[member - look->facts->members];
 
-	for (i = 0; i < set->count; i++) {
-		const struct blx__holder_facts *other = member_of(look, set->ids[i]);
+	for (unsigned i = 0; i < holders->count; i++) {
+		const struct blx__holder_facts *other = holders->list[i];
 
-		if (other != NULL && other != member) {
+		if (other == member) {
+			cost--;
+		} else {
 			cost += other->region == member->region ? COST_SHARED : 0;
 			cost += other->zone == member->zone ? COST_SHARED : 0;
 		}
 	}
-	if (member->ranks[look->group] != 0 && !has_preferred(look, set)) {
+	if (member->ranks[look->group] != 0 && !has_preferred(look, holders)) {
 		cost += COST_NO_PREFERRED;
 	}
 	return cost;
@@ -92,6 +117,7 @@ static unsigned cost_of(const struct look *look, const struct blx__replicas *set
 static const struct blx__holder_facts *best_for(
 	const struct look *look, const struct blx__replicas *set, uint64_t but, unsigned *ret_cost)
 {
+	struct holders holders = holders_of(look, set);
 	const struct blx__holder_facts *best = NULL;
 	unsigned i;
 
@@ -102,7 +128,7 @@ static const struct blx__holder_facts *best_for(
 		if (!is_ready(member) || member->id == but || blx__replicas_have(set, member->id)) {
 			continue;
 		}
-		cost = cost_of(look, set, member);
+		cost = cost_of(look, &holders, member);
 		if (best == NULL || cost < *ret_cost) {
 			best = member;
 			*ret_cost = cost;
@@ -115,12 +141,13 @@ static const struct blx__holder_facts *best_for(
 static uint64_t worst_of(
 	const struct look *look, const struct blx__replicas *set, unsigned *ret_cost)
 {
+	struct holders holders = holders_of(look, set);
 	uint64_t worst = 0;
 	unsigned i;
 
 	for (i = 0; i < set->count; i++) {
 		const struct blx__holder_facts *member = member_of(look, set->ids[i]);
-		unsigned cost = is_ready(member) ? cost_of(look, set, member) : UINT32_MAX;
+		unsigned cost = is_ready(member) ? cost_of(look, &holders, member) : UINT32_MAX;
 
 		if (worst == 0 || cost > *ret_cost) {
 			worst = set->ids[i];
@@ -304,14 +331,19 @@ static bool is_steady(const struct look *look, unsigned number)
 	       blx__replicas_equal(&report->voters, &look->map->groups[number].wanted);
 }
 
-/* Finds a replica that can move to the preferred zone without harm to the spread. */
+/* If the preferred zone has no replica, finds one that can move there without harm to the spread.
+ */
 static bool replace_any(const struct look *look, struct blx__replicas *set)
 {
-	unsigned i;
+	struct holders holders = holders_of(look, set);
 
-	for (i = 0; i < set->count; i++) {
-		if (replace(look, set, set->ids[i],
-			    cost_of(look, set, member_of(look, set->ids[i])))) {
+	if (has_preferred(look, &holders)) {
+		return false;
+	}
+	for (unsigned i = 0; i < holders.count; i++) {
+		const struct blx__holder_facts *member = holders.list[i];
+
+		if (replace(look, set, member->id, cost_of(look, &holders, member))) {
 			return true;
 		}
 	}
@@ -334,8 +366,7 @@ static bool improve(const struct look *look, struct blx__replicas *set, bool may
 		return true;
 	}
 	return may_balance && cost != UINT32_MAX &&
-	       (replace(look, set, worst, cost) ||
-		       (!has_preferred(look, set) && replace_any(look, set)));
+	       (replace(look, set, worst, cost) || replace_any(look, set));
 }
 
 static void plan_replicas(struct look *look)
@@ -343,6 +374,7 @@ static void plan_replicas(struct look *look)
 	unsigned changing = 0;
 	unsigned i;
 
+	count_replicas(look);
 	for (i = 1; i < BLX__GROUPS_MAX; i++) {
 		changing += look->facts->reports[i].leader != 0 && !is_steady(look, i);
 	}
@@ -350,9 +382,14 @@ static void plan_replicas(struct look *look)
 		const struct blx__group_report *report = &look->facts->reports[i];
 		struct blx__map_group *group = &look->map->groups[i];
 
-		if (!blx__shard_map_has(look->map, i) ||
-			recall_lost_voter(look, &group->wanted, &report->voters) ||
-			report->leader == 0) {
+		if (!blx__shard_map_has(look->map, i)) {
+			continue;
+		}
+		if (recall_lost_voter(look, &group->wanted, &report->voters)) {
+			count_replicas(look);
+			continue;
+		}
+		if (report->leader == 0) {
 			continue;
 		}
 		group->is_founded = true;
@@ -362,6 +399,7 @@ static void plan_replicas(struct look *look)
 			(is_steady(look, i) &&
 				improve(look, &group->wanted, changing < BALANCING_MAX))) {
 			changing++;
+			count_replicas(look);
 		}
 	}
 }
@@ -392,6 +430,7 @@ void blx__plan_group_found(
 	if (!blx__plan_may_found(facts)) {
 		return;
 	}
+	count_replicas(&look);
 	while (set.count < facts->replicas && (best = best_for(&look, &set, 0, &cost)) != NULL) {
 		blx__replicas_add(&set, best->id);
 	}
