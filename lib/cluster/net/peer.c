@@ -407,6 +407,10 @@ struct peer *blx__peer_create(struct blx__peers *peers, uint64_t id)
 	peer->backoff_ms = BLX__REDIAL_MIN_MS;
 	blx__list_init(&peer->calls);
 	blx__timer_init(&peer->timer, on_dial_timer, peer);
+	if (blx__table_add(&peers->by_id, &peer->by_id, id) != 0) {
+		blx__free(peer);
+		return NULL;
+	}
 	blx__list_push_back(&peers->list, &peer->link);
 	return peer;
 }
@@ -424,6 +428,7 @@ void blx__peer_destroy(struct peer *peer)
 	blx__peers_drop(peers, &peer->dial);
 	INVARIANT(blx__list_empty(&peer->calls)); /* they ended with their connection */
 	blx__list_remove(&peer->link);
+	blx__table_remove(&peers->by_id, &peer->by_id);
 	blx__free(peer);
 }
 

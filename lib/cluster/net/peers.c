@@ -155,6 +155,7 @@ void blx__peers_destroy(struct blx__peers *peers)
 		/* Never started, so nothing is connected. */
 		blx__peer_destroy(peer_of(peers->list.next));
 	}
+	blx__table_finish(&peers->by_id);
 	blx__calls_finish(&peers->calls);
 	blx__buf_finish(&peers->scratch);
 	blx__free(peers);

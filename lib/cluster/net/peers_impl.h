@@ -11,6 +11,7 @@
 #include "cluster/net/trips.h"
 #include "core/base/buf.h"
 #include "core/base/list.h"
+#include "core/base/table.h"
 #include "core/os/env.h"
 #include "core/rpc/conn.h"
 
@@ -34,6 +35,7 @@ struct peer_twin {
 
 struct peer {
 	struct blx__list link;
+	struct blx__table_link by_id;
 	struct blx__peers *peers;
 	uint64_t id;
 	uint64_t instance;    /* of its data directory when first known; 0: unknown */
@@ -75,7 +77,8 @@ struct peer {
 
 struct blx__peers {
 	struct blx__peers_opts opts;
-	struct blx__list list; /* struct peer */
+	struct blx__list list;   /* struct peer */
+	struct blx__table by_id; /* the same; the hash is the id */
 	struct blx__keyring keyring;
 	struct blx__calls calls;
 	unsigned conns; /* connections that are not closed yet */
@@ -110,14 +113,9 @@ static inline bool blx__peer_is_believed(const struct peer *peer)
 /* NULL: none has this id. */
 static inline struct peer *blx__peer_find(const struct blx__peers *peers, uint64_t id)
 {
-	struct blx__list *link;
+	struct blx__table_link *link = blx__table_find(&peers->by_id, id);
 
-	blx__list_foreach (link, &peers->list) {
-		if (peer_of(link)->id == id) {
-			return peer_of(link);
-		}
-	}
-	return NULL;
+	return link != NULL ? blx__container_of(link, struct peer, by_id) : NULL;
 }
 
 /* ---- peer.c ---- */
