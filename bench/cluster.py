@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Three members on loopback, each a process of its own: of this project, or of etcd."""
+import collections
 import glob
 import json
 import os
@@ -131,6 +132,15 @@ class Cluster:
                 with open(path, encoding="ascii") as status:
                     total += int(re.search(r"\nvoluntary_ctxt_switches:\s*(\d+)", status.read())[1])
         return total
+
+    def tcp_counters(self):
+        """By member: the sums of the kernel's counters of its open TCP connections, as ss(8) names them."""
+        listed = subprocess.run(["ss", "-HOtinp", "state", "established"], capture_output=True, text=True,
+                                check=True)
+        sums = collections.defaultdict(collections.Counter)
+        for pid, counters in re.findall(r"pid=(\d+)(.*)", listed.stdout):
+            sums[int(pid)].update({name: int(count) for name, count in re.findall(r"(\w+):(\d+)", counters)})
+        return {name: sums[process.pid] for name, process in self.processes.items()}
 
     def resident_mb(self, name):
         with open(f"/proc/{self.processes[name].pid}/statm", encoding="ascii") as statm:

@@ -70,7 +70,14 @@ SECTIONS = {
     "sharding": Section(
         "Shards", "bench/run -r 1 -t 1000 sharding",
         "All groups share the same three members and one disk, so these rows show only what shards cost. "
-        "A round takes five turns.", "; per s"),
+        "A round takes five turns. Packets and syncs are those of all members.", "; per s|; .*puts$"),
+    "scaling": Section(
+        "More members", "bench/run -r 3 scaling",
+        "Each cluster has 24 groups of three replicas, and a client at each member puts new keys with values of 256 "
+        "bytes. A figure is that of the busiest member, divided by the puts of the whole cluster, so the ideal ratio "
+        "for 24 members is 0.125. All members share the CPUs. [The design](design/shards.md#how-shards-scale) works "
+        "out what more hosts would carry.",
+        "CPU|idle|24 members"),
     "query": Section(
         "SQL", "bench/run -r 3 -k 100000 query",
         'SQL on the store is compared with an ordinary table of SQLite. The query "one" reads a single key.', "SQL"),

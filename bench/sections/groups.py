@@ -19,6 +19,10 @@ def syncs(cluster):
     return sum(cluster.status(name)["counters"]["log_syncs"] for name in cluster.names)
 
 
+def packets(cluster):
+    return sum(tcp["data_segs_out"] for tcp in cluster.tcp_counters().values())
+
+
 def tcp_segments():
     """Of the whole machine, which must be quiet."""
     with open("/proc/net/snmp", encoding="ascii") as snmp:
@@ -28,11 +32,12 @@ def tcp_segments():
 
 def puts(bench, cluster):
     """The writers are spread over the members, as the leaders are."""
-    before, began = syncs(cluster), time.monotonic()
+    syncs_before, packets_before = syncs(cluster), packets(cluster)
     figures = bench.load(cluster, cluster.names, writers=512, connections=9, keys=KEYS)
-    syncs_per_s = (syncs(cluster) - before) / (time.monotonic() - began) / len(cluster.names)
+    thousands = figures["done_all"] / 1000
     return {"per s": figures["per_s"], "us CPU each, all members": figures["cpu_us"],
-            "log syncs per s and member": syncs_per_s}
+            "packets per 1,000 puts": (packets(cluster) - packets_before) / thousands,
+            "syncs per 1,000 puts": (syncs(cluster) - syncs_before) / thousands}
 
 
 def idle(bench, cluster):

@@ -36,6 +36,13 @@ measure -s 40 -m 4 services dqlite || fail "bench/run: $(cat "$dir/err")"
 figure services "40 services, 4 members: a host is killed"
 [ ! -e "$BLX_BENCH_BUILD/bench/bench-dqlite" ] || figure dqlite "put 256 B, 512 writers, batched"
 
+echo "-- 24 members share the puts, and group 0 has no part in them"
+measure scaling || fail "bench/run: $(cat "$dir/err")"
+jq -se 'map(select(.what == "128 writers a member, 24 members")) | INDEX(.unit)
+	| (.["kB sent per 1,000 puts"].ratio // 1) < 0.25
+	and (.["entries of group 0 per 1,000 puts"].median // 1000) < 10' \
+	"$dir/results/figures.jsonl" >/dev/null || fail "shards do not scale: $(cat "$dir/out")"
+
 echo "-- a section that fails, fails the run; the others measure"
 mkdir -p "$dir/broken/bench"
 printf '#!/bin/sh\necho no luck >&2\nexit 1\n' >"$dir/broken/bench/bench-store"
