@@ -48,7 +48,7 @@ foreach name : [
     'region-demoted', 'region-promoted', 'region-vms',
     'removed-host', 'restart-once', 'restart-pending', 'restart-returns',
     'namesake', 'namesake-data', 'namesake-failed', 'namesake-forged', 'namesake-maintenance',
-    'namesake-upgraded', 'namesake-vm',
+    'namesake-first-start', 'namesake-upgraded', 'namesake-vm',
     'restored-hold', 'restored-hold-early', 'restored-hosts', 'restored-shared-data',
     'restored-late-host', 'restored-newer-data', 'restored-stop', 'restored-vm',
     'restored-other-cluster', 'restored-no-host', 'restored-none',

@@ -271,6 +271,8 @@ foreach name, how : {
   'sharded': [['--groups', '--services'], false],
   'fence-agents': [['--services', '--stay', '--fence-agents'], false],
   'sharded-site': [['--groups', '--site'], false],
+  'reuse': [['--site', '--scenario=reuse'], false],
+  'reuse-sharded': [['--groups', '--site', '--scenario=reuse'], false],
   'stay-sharded': [['--groups', '--services', '--stay'], false],
   'copies-sharded': [['--groups', '--services', '--copies'], false],
   'groups': [['--groups'], false],

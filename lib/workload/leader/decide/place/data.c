@@ -47,9 +47,10 @@ struct reports {
 	struct names stamped;
 	struct names sent; /* a move has flagged their copies */
 	struct names unstamped;
-	struct names hidden;  /* they cannot tell */
-	struct names lost;    /* they have not reported, and will not */
-	struct names pending; /* they have not reported yet */
+	struct names hidden;   /* they cannot tell */
+	struct names lost;     /* they have not reported, and will not */
+	struct names pending;  /* they have not reported yet */
+	const char *rejoining; /* one that has files, and whose host waits for the node's record */
 };
 
 static bool is_excluded(const struct blx__service *service, const char *node)
@@ -84,7 +85,9 @@ static bool is_rejoining(
 			  : blx__scene_awaits_member(scene, name);
 }
 
-/* A node that is down counts, because it may be the one with the data. */
+/* A node that is down counts, because it may be the one with the data. So does a host that waits
+ * for its node's record. The report is its own, because that of a removed member ends when the
+ * record becomes gone (loop/reconcile.c). */
 static struct reports collect_reports(
 	const blx_place_model *model, const struct blx__hand *hand, int64_t token)
 {
@@ -95,20 +98,15 @@ static struct reports collect_reports(
 		const char *name = blx__word_text(&model->words, node->name);
 		struct blx__unit_row row = blx__model_unit_row(model, node, hand->name);
 		int content = row.data_token == token ? row.data : BLX__CONTENT_UNKNOWN;
+		bool lacks_host = node->unmanned || node->gone;
 		struct names *slot = NULL;
 
-		if (node->drivers_only || is_excluded(hand->service, name)) {
+		if (node->drivers_only || is_excluded(hand->service, name) ||
+			(lacks_host && !is_rejoining(hand->scene, node, name))) {
 			continue;
 		}
-		if (node->unmanned || node->gone) {
-			bool may_have_files =
-				content != BLX__CONTENT_EMPTY &&
-				(content != BLX__CONTENT_UNKNOWN || !lacks_unit(&row));
-
-			slot = may_have_files && is_rejoining(hand->scene, node, name)
-				       ? &reports.pending
-				       : NULL;
-		} else if (content == BLX__CONTENT_UNSTAMPED || content == BLX__CONTENT_STAMPED) {
+		if (content == BLX__CONTENT_UNSTAMPED || content == BLX__CONTENT_STAMPED) {
+			reports.rejoining = lacks_host ? name : reports.rejoining;
 			slot = content == BLX__CONTENT_STAMPED ? &reports.stamped
 							       : &reports.unstamped;
 		} else if (content == BLX__CONTENT_SENT) {
@@ -116,7 +114,8 @@ static struct reports collect_reports(
 		} else if (content == BLX__CONTENT_HIDDEN && !lacks_unit(&row)) {
 			slot = &reports.hidden;
 		} else if (content == BLX__CONTENT_UNKNOWN && !lacks_unit(&row)) {
-			slot = blx__plan_is_lost(node) ? &reports.lost : &reports.pending;
+			slot = blx__plan_is_lost(node) && !lacks_host ? &reports.lost
+								      : &reports.pending;
 		}
 		if (slot != NULL && slot->count++ < NAMED_MAX) {
 			slot->first[slot->count - 1] = name;
@@ -190,6 +189,13 @@ static bool explain_reports(
 			"data line",
 			reports->hidden.first[0], path);
 		explain(ret_why, cause, "; mend that, or name the right copy: " ACCEPT, hand->name);
+	} else if (reports->rejoining != NULL) { /* it has the only copy */
+		ret_why->reason = BLX_REASON_GATE_PENDING;
+		(void)snprintf(cause, sizeof cause,
+			"the first start waits for %.32s, which has the files in %.56s, until "
+			"nothing can run on the former host of that name",
+			reports->rejoining, path);
+		explain(ret_why, cause, "; if that lasts, run \"blixard doctor\"");
 	} else {
 		return false;
 	}
