@@ -221,6 +221,26 @@ void sim_dataset_judge_overwrite(
 
 /* ---- for the judge of availability ---------------------------------------------- */
 
+/* A first start goes to the only host that has files, also if that host has joined under an old
+ * name and waits for its node (docs/design/data.md, "Declarations and acceptances"). */
+static bool awaits_files(struct sim_dataset *set, const struct fake_dir *dir)
+{
+	if ((set->kind != BLX__DATA_LOCAL && set->kind != BLX__DATA_REPLICATED) ||
+		blx__data_tie_of(&set->record).cause != BLX__TIE_NONE || !dir->facts.is_empty) {
+		return false;
+	}
+	for (unsigned i = 0; i < set->all->cluster->count; i++) {
+		const struct fake_dir *other = sim_dataset_find(set, i);
+
+		if (set->hosts[i].is_inherited && !sim_datasets_has_node(set->all, i) &&
+			set->all->cluster->members[i].state != SIM_MEMBER_GONE &&
+			!other->facts.is_empty && !other->facts.is_unmounted) {
+			return true;
+		}
+	}
+	return false;
+}
+
 bool sim_data_suits(const struct sim_unit *unit)
 {
 	struct sim_dataset *set = dataset_of(unit);
@@ -236,7 +256,8 @@ bool sim_data_suits(const struct sim_unit *unit)
 	dir = sim_dataset_find(set, host);
 	refused_ns = set->hosts[host].refused_ns;
 	return sim_dataset_is_complete(set, dir) && dir != set->cover.dir &&
-	       !set->hosts[host].is_unmounted && !storage->hangs && !storage->is_read_only &&
+	       !awaits_files(set, dir) && !set->hosts[host].is_unmounted && !storage->hangs &&
+	       !storage->is_read_only &&
 	       (refused_ns == 0 || world_of(set)->now_ns > refused_ns + REFUSAL_NS / 9 * 10) &&
 	       blx__data_allows(&set->record, set->all->cluster->members[host].name, NULL);
 }
