@@ -4,6 +4,10 @@ given host a
 given host b
 given host c
 given db runs on a
+when the directory /old on a is filled
+given old runs on a data {"path":"/old"}
+when an operator stops old
+then old is Stopped within 3 s
 when the maintenance of a begins
 then the waiver of db is InEffect within 2 s
 when host a is cut off
@@ -34,6 +38,12 @@ when a client sets data_accepted of hidden to c
 then hidden runs on c within 3 s
 when the storage of a is sound
 
+# A node that an operator has named passes to the new host, but data of the removed one does not.
+given named is to run prefer a data {"path":"/named"}
+then named says has joined, and waits for its node; it starts by itself when a is ready within 3 s
+when an operator starts old
+then old says its data is on a, which a new member has replaced; when that member is Active, choose within 3 s
+
 # It has the only copy, so the start must wait for its node.
 when the directory /only on a is filled
 given only is to run data {"path":"/only"}
@@ -42,3 +52,5 @@ then only runs nowhere for 30 s
 then the node record of a has "gone":true
 when a client sets waiver of db to HostOff
 then only runs on a within 10 s
+then named runs on a within 5 s
+then old says --current NODE within 5 s

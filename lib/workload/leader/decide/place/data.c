@@ -322,6 +322,9 @@ static void explain_absence(const struct blx__hand *hand, const struct blx__plan
 {
 	const char *name = tie->nodes[0];
 	bool has_rejoined = node != NULL && node->gone && is_rejoining(hand->scene, node, name);
+	/* Only a node that the operator has named passes to the new member (namesakes.c). */
+	bool is_replaced = has_rejoined && (tie->cause != BLX__TIE_FIRST ||
+						   strcmp(hand->service->seen_node, name) == 0);
 	char cause[BLX__DETAIL_MAX];
 
 	if (is_only_drained(node)) {
@@ -331,10 +334,18 @@ static void explain_absence(const struct blx__hand *hand, const struct blx__plan
 			name, name);
 		return;
 	}
+	if (has_rejoined) {
+		state = is_replaced ? "a new member has replaced"
+				    : "has joined, and waits for its node";
+	}
 	(void)snprintf(cause, sizeof cause, "its data is on %.63s%s, which %.100s", name,
-		tie->count > 1 ? " (and others)" : "",
-		has_rejoined ? "has joined, and waits for its node" : state);
-	if (!has_rejoined && may_be_lost(node)) {
+		tie->count > 1 ? " (and others)" : "", state);
+	if (is_replaced) {
+		explain(why, cause,
+			"; when that member is Active, choose a copy: see \"blixard svc data "
+			"%.63s\"",
+			hand->name);
+	} else if (!has_rejoined && may_be_lost(node)) {
 		explain(why, cause, "; wait for that host. Only if it is lost for good: " ACCEPT,
 			hand->name);
 	} else {
