@@ -14,6 +14,7 @@
 #include "core/os/uv_lookup.h"
 
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <uv.h>
@@ -24,10 +25,11 @@ struct blx__worker {
 	struct blx__uv *uv;
 	pthread_t thread;
 	pthread_mutex_t lock;
-	pthread_cond_t wake;
+	/* Posted once for each work, and once to end the thread. A condition variable would take a
+	 * third system call for each work: it relocks its mutex as if other threads waited. */
+	sem_t wake;
 	struct blx__list pending; /* under lock */
 	bool started;             /* loop thread */
-	bool ending;              /* under lock */
 	struct blx__fiber *fiber; /* owned; for long works without a thread; may be NULL */
 };
 

@@ -14,7 +14,7 @@ int blx__worker_init(struct blx__worker *worker, struct blx__uv *uv)
 	*worker = (struct blx__worker){.uv = uv};
 	blx__list_init(&worker->pending);
 	(void)pthread_mutex_init(&worker->lock, NULL);
-	(void)pthread_cond_init(&worker->wake, NULL);
+	(void)sem_init(&worker->wake, 0, 0);
 	return 0;
 }
 
@@ -23,10 +23,10 @@ static struct blx__work *work_wait(struct blx__worker *worker)
 {
 	struct blx__list *link;
 
-	(void)pthread_mutex_lock(&worker->lock);
-	while (blx__list_empty(&worker->pending) && !worker->ending) {
-		(void)pthread_cond_wait(&worker->wake, &worker->lock);
+	while (sem_wait(&worker->wake) != 0) {
+		/* Interrupted, as by the signal with which the C library changes the user. */
 	}
+	(void)pthread_mutex_lock(&worker->lock);
 	link = blx__list_pop_front(&worker->pending);
 	(void)pthread_mutex_unlock(&worker->lock);
 	return link != NULL ? blx__container_of(link, struct blx__work, link) : NULL;
@@ -75,9 +75,8 @@ void blx__worker_submit(struct blx__worker *worker, struct blx__work *work, cons
 	(void)pthread_mutex_lock(&worker->lock);
 	blx__list_push_back(&worker->pending, &work->link);
 	(void)pthread_mutex_unlock(&worker->lock);
-	/* Signals after unlocking. Otherwise the thread would wake up only to wait for the
-	 * lock. */
-	(void)pthread_cond_signal(&worker->wake);
+	/* Posts after unlocking. Otherwise the thread would wake up only to wait for the lock. */
+	(void)sem_post(&worker->wake);
 }
 
 static void work_run(void *data)
@@ -117,14 +116,11 @@ struct blx__work *blx__worker_turn(struct blx__worker *worker)
 void blx__worker_finish(struct blx__worker *worker)
 {
 	if (worker->started) {
-		(void)pthread_mutex_lock(&worker->lock);
-		worker->ending = true;
-		(void)pthread_cond_signal(&worker->wake);
-		(void)pthread_mutex_unlock(&worker->lock);
+		(void)sem_post(&worker->wake); /* it ends when it finds no work */
 		(void)pthread_join(worker->thread, NULL);
 	}
 	POST(blx__list_empty(&worker->pending)); /* done() follows for each work */
 	blx__fiber_destroy(worker->fiber);
 	(void)pthread_mutex_destroy(&worker->lock);
-	(void)pthread_cond_destroy(&worker->wake);
+	(void)sem_destroy(&worker->wake);
 }
