@@ -22,7 +22,8 @@
  * reading the answers. */
 #define OUT_MAX ((size_t)1024 * 1024)
 
-/* OpenSSL handles all records that it has read, so it gets this much at a time. */
+/* OpenSSL handles all records that it has read, so it gets this much at a time. It gets the body
+ * of a longer record at once, which brings at most this much of the following records. */
 #define FEED_MAX 1024
 
 /* ---- what OpenSSL reads and writes ---- */
@@ -31,14 +32,17 @@ static void on_message(
 	int is_sent, int version, int type, const void *bytes, size_t len, SSL *ssl, void *data)
 {
 	struct blx__tls_codec *codec = data;
+	const uint8_t *header = bytes;
 
 	(void)version;
-	(void)bytes;
-	(void)len;
 	(void)ssl;
-	if (!is_sent && codec->is_open) {
-		codec->records += type == SSL3_RT_HEADER;
-		codec->updates += type == SSL3_RT_HANDSHAKE;
+	if (is_sent || !codec->is_open) {
+		return;
+	}
+	codec->records += type == SSL3_RT_HEADER;
+	codec->updates += type == SSL3_RT_HANDSHAKE;
+	if (type == SSL3_RT_HEADER && len == SSL3_RT_HEADER_LENGTH) {
+		codec->body_left = (size_t)header[3] << 8 | header[4]; /* RFC 8446, 5.2 */
 	}
 }
 
@@ -46,6 +50,7 @@ static int on_bio_read(BIO *bio, char *ret_bytes, int max)
 {
 	struct blx__tls_codec *codec = BIO_get_data(bio);
 	size_t len = codec->in_len < (size_t)max ? codec->in_len : (size_t)max;
+	size_t feed = codec->body_left > FEED_MAX ? codec->body_left : FEED_MAX;
 
 	BIO_clear_retry_flags(bio);
 	if (len == 0 || codec->records >= BLX__TLS_RECORDS_MAX ||
@@ -53,7 +58,8 @@ static int on_bio_read(BIO *bio, char *ret_bytes, int max)
 		BIO_set_retry_read(bio);
 		return -1;
 	}
-	len = len < FEED_MAX ? len : FEED_MAX;
+	len = len < feed ? len : feed;
+	codec->body_left -= len < codec->body_left ? len : codec->body_left;
 	memcpy(ret_bytes, codec->in, len);
 	codec->in += len;
 	codec->in_len -= len;

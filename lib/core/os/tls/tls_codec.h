@@ -40,7 +40,8 @@ struct blx__tls_codec {
 	struct blx__buf rest; /* input that an earlier call has left */
 	unsigned records;     /* read in this call, after the handshake */
 	unsigned updates;
-	struct blx__buf out;         /* encrypted, to be sent */
+	size_t body_left;    /* length of the last record, less what was read since its header */
+	struct blx__buf out; /* encrypted, to be sent */
 	struct blx__far_end far_end; /* complete if is_open */
 };
 

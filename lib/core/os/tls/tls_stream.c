@@ -8,8 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A buffer that has grown larger than this is freed when it is empty. */
-#define BUFFER_KEPT ((size_t)16 * 1024)
+/* A buffer that has grown larger than this is freed when it is empty. One for an encrypted chunk
+ * stays: a leader fills one with each large entry, and new memory is seldom in the cache. */
+#define BUFFER_KEPT (2 * BLX__TLS_CHUNK)
 
 static const struct blx__net_ops *below_of(const struct blx__stream *stream)
 {

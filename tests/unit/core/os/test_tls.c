@@ -550,6 +550,41 @@ TLS_TEST(tiny_records_take_many_turns_and_arrive_before_the_end)
 	cr_assert_eq(listens.closed, 1);
 }
 
+/* The second round cuts the long record, whose rest then arrives with the tiny ones. */
+TLS_TEST(long_record_brings_few_of_the_tiny_ones_behind_it)
+{
+	static const uint8_t body[16000];
+	struct blx__tls_codec *from;
+	struct blx__tls_codec *to;
+	struct blx__buf plain = {0};
+
+	connect_to(ADDRESS, &listens.key.pin);
+	write_to(&dials, "", 1);
+	pipe_net_run(&pipe_net);
+	from = &dials.stream->codec;
+	to = &listens.stream->codec;
+	for (size_t cut = 0; cut < sizeof body; cut += sizeof body - 100) {
+		cr_assert_eq(blx__tls_send(from, body, sizeof body), 0);
+		for (unsigned i = 0; i < RECORDS; i++) {
+			cr_assert_eq(blx__tls_send(from, body, 1), 0);
+		}
+		cr_assert_eq(blx__tls_receive(to, from->out.data, cut, &plain, NULL), 0);
+		cr_assert_eq(blx__tls_receive(
+				     to, from->out.data + cut, from->out.len - cut, &plain, NULL),
+			0);
+
+		cr_assert_geq(plain.len, sizeof body);
+		cr_assert_lt(plain.len - sizeof body, 2 * (size_t)BLX__TLS_RECORDS_MAX);
+		while (blx__tls_has_rest(to)) {
+			cr_assert_eq(blx__tls_receive(to, NULL, 0, &plain, NULL), 0);
+		}
+		cr_assert_eq(plain.len, sizeof body + RECORDS);
+		blx__buf_reset(&from->out);
+		blx__buf_reset(&plain);
+	}
+	blx__buf_finish(&plain);
+}
+
 TLS_TEST(pause_also_holds_records_that_were_read)
 {
 	send_tiny_records();
