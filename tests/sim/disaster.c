@@ -165,8 +165,8 @@ void sim_disaster_see(struct sim_disaster *disaster, const struct blx__change *c
 	(void)sim_memory_enter(owner);
 }
 
-/* The last process of each unit belongs to the old cluster. No run of a job that the backup knows
- * may start again. */
+/* The last process of each unit belongs to the old cluster. The new cluster must start no run of a
+ * job that the backup knows. */
 static void see_restored_service(struct sim_disaster *disaster, const struct blx__change *change)
 {
 	static struct blx__service service;
@@ -189,13 +189,6 @@ static void see_restored_service(struct sim_disaster *disaster, const struct blx
 	cluster->copies.run_has_succeeded[number] = service.job_state == BLX__JOB_SUCCEEDED;
 	cluster->checks.on_change(change, cluster->checks.data);
 	cluster->copies.run_starts[number] = 1;
-	for (unsigned i = 0; i < cluster->count; i++) {
-		const struct sim_unit *unit = &cluster->members[i].manager.list[number];
-
-		if (unit->active == BLX_UNIT_ACTIVATING && !unit->has_process) {
-			cluster->copies.run_starts[number] = 0; /* the old cluster's start */
-		}
-	}
 }
 
 static void see_restored_node(struct sim_disaster *disaster, const struct blx__item *item)
@@ -246,6 +239,9 @@ static void records_replace(struct sim_disaster *disaster, const struct blx__ima
 	struct blx__cursor cursor;
 
 	disaster->records = NULL;
+	cluster->copies.restored_epoch = blx__image_meta(image)->revision;
+	memcpy(cluster->copies.former_run_starts, cluster->copies.run_starts,
+		sizeof cluster->copies.run_starts);
 	for (unsigned i = 0; i < BLX__GROUPS_MAX; i++) {
 		sim_checks_forget(&cluster->checks, i);
 	}

@@ -172,6 +172,9 @@ struct sim_copies {
 	unsigned of_jobs;
 	unsigned run_starts[SIM_UNITS];
 	bool run_has_succeeded[SIM_UNITS];
+	/* After a restore, a lower token is the former cluster's, whose last runs count apart. */
+	uint64_t restored_epoch;
+	unsigned former_run_starts[SIM_UNITS];
 	/* A start has passed the gate. May be NULL. */
 	void (*on_admitted)(struct sim_manager *manager, void *data);
 	void *admitted_data;
@@ -478,6 +481,11 @@ static inline bool sim_unit_is_transient(unsigned number)
 static inline bool sim_unit_is_of_job(const struct sim_unit *unit)
 {
 	return (unit->manager->copies->of_jobs >> unit->number & 1) != 0;
+}
+
+static inline bool sim_unit_is_of_former_cluster(const struct sim_unit *unit)
+{
+	return unit->bound && unit->epoch < unit->manager->copies->restored_epoch;
 }
 
 /* Its process exits with an error, if it has one. */

@@ -126,7 +126,9 @@ static void wake(struct sim_unit *unit)
 		sim_systemd_see_ready(unit);
 		plan_end(unit);
 	} else if (sim_unit_is_of_job(unit)) {
-		unit->manager->copies->run_has_succeeded[unit->number] = true;
+		if (!sim_unit_is_of_former_cluster(unit)) {
+			unit->manager->copies->run_has_succeeded[unit->number] = true;
+		}
 		sim_systemd_see_exit(unit, CLD_EXITED, 0);
 	} else if (!unit->manager->calm) {
 		sim_program_crash(unit);

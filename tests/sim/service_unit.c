@@ -58,8 +58,10 @@ static void judge_copy(const struct sim_unit *unit)
 	struct sim_copies *copies = unit->manager->copies;
 	unsigned host = unit->manager->env->host.number;
 	unsigned i = unit->number;
+	unsigned *run_starts = sim_unit_is_of_former_cluster(unit) ? copies->former_run_starts
+								   : copies->run_starts;
 
-	if (sim_unit_is_of_job(unit) && ++copies->run_starts[i] > 1) {
+	if (sim_unit_is_of_job(unit) && ++run_starts[i] > 1) {
 		sim_fail(copies->world, "a run of u%u is started again, on %c", i, 'A' + (int)host);
 	}
 	if (copies->bound[i] > 0 || (unit->bound && copies->running[i] > written_off(copies, i))) {
