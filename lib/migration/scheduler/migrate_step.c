@@ -7,6 +7,7 @@
 #include "core/base/texts.h"
 #include "core/base/time.h"
 #include "migration/scheduler/migrate.h"
+#include "store/record/service/host_id.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -158,11 +159,23 @@ static bool may_still_stop(const struct blx__migration_step *step)
 	return may;
 }
 
+static bool is_of_former_cluster(const struct blx__migration_step *step, const char *name)
+{
+	const struct blx__scene_node *node = blx__scene_node_of(step->scene, name);
+
+	return node != NULL && node->facts.member == BLX__MEMBER_RECOVERED;
+}
+
 bool blx__migration_is_late(const struct blx__migration_step *step, int64_t grace_ms)
 {
 	const struct blx__migration *record = &step->seen->record;
 	int64_t timeout_ms = record->timeout > 0 ? record->timeout : BLX__MIGRATION_STATE_MS;
 
+	/* No host continues a migration from before a recovery. It keeps both nodes from their new
+	 * members, for which a restored cluster waits. */
+	if (is_of_former_cluster(step, record->from) || is_of_former_cluster(step, record->to)) {
+		return true;
+	}
 	/* The time of this state may be from the clock of a client, which may be wrong. */
 	if (record->state == BLX_MIGRATION_PREPARING) {
 		return step->scene->mono_ns - step->seen->noticed_ns >= timeout_ms * BLX__NS_PER_MS;
