@@ -658,6 +658,14 @@ static void promote_canaries(char **args)
 	copies_promote(args[0]);
 }
 
+static void forbid_deletion(char **args)
+{
+	if (cluster_write(args[0], NULL) != BLX_EPERM) {
+		script_fail("%s: no rule forbids its deletion", args[0]);
+	}
+	story.checks++;
+}
+
 static void forbid_text(char **args)
 {
 	int code = cluster_write(args[1], args[0]);
@@ -736,6 +744,7 @@ static const struct script_command phrases[] = {
 	{"when a client may not put * at *", forbid_text},
 	{"when a client sets * of * to *", set_field},
 	{"when a client deletes *", delete_path},
+	{"when a client may not delete *", forbid_deletion},
 	{"given the pool * has * * to *", make_pool},
 	{"given the VM * runs on * ...", run_vm_on},
 	{"given the VM * is to run ...", want_vm},

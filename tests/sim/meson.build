@@ -273,6 +273,8 @@ foreach name, how : {
   'sharded-site': [['--groups', '--site'], false],
   'reuse': [['--site', '--scenario=reuse'], false],
   'reuse-sharded': [['--groups', '--site', '--scenario=reuse'], false],
+  'restore': [['--site', '--scenario=restore'], false],
+  'restore-sharded': [['--groups', '--site', '--scenario=restore'], false],
   'stay-sharded': [['--groups', '--services', '--stay'], false],
   'copies-sharded': [['--groups', '--services', '--copies'], false],
   'groups': [['--groups'], false],

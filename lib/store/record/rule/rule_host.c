@@ -5,6 +5,8 @@
 #include "core/base/format.h"
 #include "core/base/time.h"
 #include "store/record/cluster/settings.h"
+#include "store/record/service/host_id.h"
+#include "store/record/service/leftovers.h"
 #include "store/record/service/on_node.h"
 
 static const struct blx__host none;
@@ -84,12 +86,43 @@ static int check_lease(
 				 "says until when: stop or move the service first");
 }
 
+/* A node that a member has claimed without a lease runs no units. */
+static bool is_to_report(const struct blx__host *node)
+{
+	return node != NULL && !node->evicted && !node->drivers_only &&
+	       (node->member == 0 || node->member == BLX__MEMBER_RECOVERED || node->lease != 0);
+}
+
+/* The leader of a recovered cluster waits for a host only while its node has a record that calls
+ * for a report. No service's record shows what such a host runs. */
+static int check_recovery(
+	const struct change *change, const struct blx__host *before, const struct blx__host *after)
+{
+	bool is_awaited = false;
+	int rv = 0;
+
+	if (is_to_report(before) &&
+		(after == NULL || after->member != before->member ||
+			after->lease != before->lease) &&
+		change->item->create_revision < blx__recovery_revision(change->tree)) {
+		rv = blx__recovery_lacks_report(change->tree, change->name, &is_awaited);
+	}
+	if (rv != 0 || !is_awaited) {
+		return rv;
+	}
+	return blx__rule_redirect(change,
+		"the recovered cluster waits for this host's report; if the host is off",
+		before->member == BLX__MEMBER_RECOVERED ? "node confirm-off" : "failover",
+		change->name);
+}
+
 int blx__rule_check_host(
 	const struct change *change, const struct blx__host *before, const struct blx__host *after)
 {
 	const struct blx__host *is_now = after != NULL ? after : &none;
 	int rv = check_lease(change, before, after);
 
+	rv = rv != 0 ? rv : check_recovery(change, before, after);
 	return rv == 0 && changes_boot(change, before != NULL ? before : &none, is_now)
 		       ? check_boot(change, is_now)
 		       : rv;

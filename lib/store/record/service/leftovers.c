@@ -45,20 +45,41 @@ int blx__recovery_source(const struct blx__tree *tree, char ret_id[BLX__CLUSTER_
 	return nomem ? BLX_ENOMEM : 0;
 }
 
+static bool lists_host(const json_t *hosts, const char *node)
+{
+	for (size_t i = 0; i < json_array_size(hosts); i++) {
+		const char *name = json_string_value(json_array_get(hosts, i));
+
+		if (name != NULL && strcmp(name, node) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
 bool blx__recovery_may_have_host(const struct blx__tree *tree, const char *node)
 {
 	bool nomem;
 	json_t *root = parse_note(tree, &nomem);
 	const json_t *hosts = json_object_get(root, "hosts");
-	bool may_have = !json_is_array(hosts);
+	bool may_have = !json_is_array(hosts) || lists_host(hosts, node);
 
-	for (size_t i = 0; !may_have && i < json_array_size(hosts); i++) {
-		const char *name = json_string_value(json_array_get(hosts, i));
-
-		may_have = name != NULL && strcmp(name, node) == 0;
-	}
 	json_decref(root);
 	return may_have;
+}
+
+int blx__recovery_lacks_report(const struct blx__tree *tree, const char *node, bool *ret_lacks)
+{
+	uint64_t recovery = blx__recovery_revision(tree);
+	struct blx__leftovers leftovers;
+	bool nomem = false;
+	json_t *root = recovery != 0 ? parse_note(tree, &nomem) : NULL;
+	bool is_listed = lists_host(json_object_get(root, "hosts"), node);
+	int rv = is_listed ? blx__leftovers_read(tree, node, &leftovers) : 0;
+
+	json_decref(root);
+	*ret_lacks = is_listed && ((uint64_t)leftovers.recovery != recovery || leftovers.has_units);
+	return nomem ? BLX_ENOMEM : rv;
 }
 
 int blx__recovery_add_host(const struct blx__item *item, void *hosts)

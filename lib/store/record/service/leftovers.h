@@ -31,6 +31,10 @@ int blx__recovery_add_host(const struct blx__item *item, void *hosts);
 /* Returns false if that list is known to lack the node. */
 bool blx__recovery_may_have_host(const struct blx__tree *tree, const char *node);
 
+/* Tells whether that list has the node, and its host has yet to report that it has no unit of the
+ * former cluster. BLX_ENOMEM. */
+int blx__recovery_lacks_report(const struct blx__tree *tree, const char *node, bool *ret_lacks);
+
 /* Reads the leftovers from a node's report. They are zeroed if it has none. BLX_ENOMEM. */
 int blx__leftovers_read(
 	const struct blx__tree *tree, const char *node, struct blx__leftovers *ret_leftovers);
