@@ -98,7 +98,7 @@ static bool may_be_left(const struct blx__agent_entry *entry)
 		return strncmp(entry->manager, "user", strlen("user")) != 0 ||
 		       strcmp(entry->status.sub, BLX__SUB_HANGS) == 0;
 	}
-	return !blx__agent_is_down(entry);
+	return !blx__agent_is_down(entry) || (entry->was_used && entry->may_be_held);
 }
 
 /* An entry sleeps only while its unit is at rest. */

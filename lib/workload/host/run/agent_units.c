@@ -75,22 +75,12 @@ static bool has_entry(struct blx__agent *agent, const char *manager, const char 
 	return false;
 }
 
-static void on_found(void *data, const char *manager, const char *unit)
+static void add_stray(struct blx__agent *agent, const char *manager, const char *unit)
 {
-	const struct find *find = data;
-	struct blx__agent *agent = find->agent;
 	/* No service has such a key. Strays sort before all services. */
 	uint8_t key[] = {BLX__KEY_SEPARATOR, 0, 0, 0};
 	struct blx__agent_entry *entry;
 
-	if (strlen(unit) >= sizeof entry->unit || strlen(manager) >= sizeof entry->manager) {
-		return;
-	}
-	blx__agent_tidy_note(agent, manager, unit);
-	if (has_entry(agent, manager, unit) ||
-		leave_to_holder(agent, find->tree, manager, unit) != BLX_ENOENT) {
-		return;
-	}
 	agent->strays++;
 	key[1] = (uint8_t)(agent->strays >> 16);
 	key[2] = (uint8_t)(agent->strays >> 8);
@@ -111,6 +101,40 @@ static void on_found(void *data, const char *manager, const char *unit)
 	blx__agent_watch(entry);
 }
 
+/* The hold of an earlier run may have allowed the unit when its status was read. */
+static void note_used(struct blx__agent *agent, const char *manager, const char *unit)
+{
+	struct blx__table_link *at =
+		blx__table_find(&agent->index.by_unit, blx__table_hash(unit, strlen(unit)));
+
+	for (; at != NULL; at = blx__table_find_next(at)) {
+		struct blx__agent_entry *entry =
+			blx__container_of(at, struct blx__agent_entry, by_unit);
+
+		if (is_unit(entry, manager, unit)) {
+			blx__agent_wake(entry);
+			entry->was_used = entry->may_be_held = true;
+			agent->hold_due = true;
+		}
+	}
+}
+
+static void on_found(void *data, const char *manager, const char *unit)
+{
+	const struct find *find = data;
+	struct blx__agent *agent = find->agent;
+
+	if (strlen(unit) >= BLX_UNIT_NAME_SIZE || strlen(manager) >= BLX__MANAGER_SIZE) {
+		return;
+	}
+	blx__agent_tidy_note(agent, manager, unit);
+	if (!has_entry(agent, manager, unit) &&
+		leave_to_holder(agent, find->tree, manager, unit) == BLX_ENOENT) {
+		add_stray(agent, manager, unit);
+	}
+	note_used(agent, manager, unit);
+}
+
 bool blx__agent_find_strays(struct blx__agent *agent, const struct blx__tree *tree)
 {
 	struct find find = {.agent = agent, .tree = tree};
@@ -120,7 +144,7 @@ bool blx__agent_find_strays(struct blx__agent *agent, const struct blx__tree *tr
 
 static bool has_stopped(const struct blx__agent_entry *entry)
 {
-	return blx__agent_is_down(entry) &&
+	return blx__agent_is_down(entry) && !(entry->was_used && entry->may_be_held) &&
 	       (entry->refused.code != 0 || (entry->driver->is_tidy(entry) && !entry->start.busy));
 }
 

@@ -149,14 +149,16 @@ void blx__agent_forget(struct blx__agent_entry *entry)
 }
 
 /* Anyone could start the unit until now, and a stalled bus would not have told. So only a later
- * status proves a stop. */
+ * status proves a stop. That holds also where the record does not name this host: the address and
+ * the parts of a unit that is down show in its status only once the gate has closed. */
 void blx__agent_note_gates_closed(struct blx__agent *agent)
 {
 	struct blx__agent_entry *entry;
 
 	blx__agent_foreach_awake (entry, agent) {
-		if (entry->may_be_held && !entry->is_held && !entry->wish.shared &&
-			entry->wish.here) {
+		if (entry->may_be_held && !entry->is_held &&
+			((!entry->wish.shared && entry->wish.here) ||
+				(entry->was_used && blx__agent_is_down(entry)))) {
 			blx__agent_forget(entry);
 		}
 		entry->may_be_held = entry->is_held;
