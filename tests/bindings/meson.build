@@ -39,7 +39,7 @@ foreach language : ['python', 'node', 'rust', 'go', 'lua']
   test('bindings-installed-' + language, with_member,
     args: [command_and_client, python3.full_path(), files('installed.py'), language, meson.project_build_root()],
     depends: [link_blixard, node_addon, api_json, with_sim ? lib_blixard_sim : []],
-    suite: language == 'python' ? 'bindings' : ['bindings', 'all'], timeout: 300)
+    suite: ['bindings', 'all'], timeout: 300)
 endforeach
 
 # The distribution's compiler comes first, because the crates must build with it.

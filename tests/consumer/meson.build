@@ -5,7 +5,7 @@ if get_option('b_sanitize') == 'none'
     test('consumer-' + kind, find_program('run.sh'),
       args: [meson.project_build_root(), files('consumer.c'), files('client.c'),
         files('../../README.md'), kind, cc.cmd_array()],
-      suite: 'consumer', timeout: 120)
+      suite: kind == 'shared' ? 'consumer' : ['consumer', 'all'], timeout: 120)
   endforeach
   test('consumer-modules', find_program('modules.py'),
     args: [meson.project_source_root(), meson.project_build_root(), cc.cmd_array()],

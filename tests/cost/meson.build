@@ -13,7 +13,7 @@ if get_option('optimization') == '2'
       include_directories: [inc_public, inc_lib], link_with: blixard_layers + [lib_ops],
       dependencies: ops_deps + [dep_raft, dep_uv, dep_systemd])
     test('cost-page', find_program('doctor.py'), args: [blixard_exe, cost_site, '--page', cost_page],
-      suite: 'cost', timeout: 240)
+      suite: ['cost', 'all'], timeout: 240)
     if dep_systemd.found()
       test('cost-idle', find_program('idle.py'), args: [blixard_exe, cost_site], suite: 'cost', timeout: 120)
     endif

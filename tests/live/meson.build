@@ -167,7 +167,8 @@ foreach name : alone + ['full_disk', 'bad_input', 'membership', 'grow', 'views',
   ] + (dep_http.found() ? ['metrics'] : []) + (dep_curses.found() ? ['top'] : [])
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
     # On full disks, each of some 60 puts may wait a second for a snapshot to free a segment.
-    suite: 'live', is_parallel: name not in alone, timeout: name == 'full_disk' ? 420 : 180)
+    suite: name == 'demo_user' ? ['live', 'all'] : 'live', is_parallel: name not in alone,
+    timeout: name == 'full_disk' ? 420 : 180)
 endforeach
 test('live-access_restart', find_program('access_restart.sh'), env: live_env, depends: blixard_exe,
   suite: 'live', timeout: 300)

@@ -8,7 +8,7 @@ debian_env = {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path
 fresh_env = debian_env + {'BLIXARD_HELPER': helper_exe.full_path()}
 test('live-storm', find_program('storm.sh'),
   args: ['--quick', '16', '0.5', 'pairs', 'loaded', 'restart', 'bystander'], env: debian_env,
-  depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 400)
+  depends: [blixard_exe, agentd_exe], suite: ['live', 'all'], timeout: 400)
 storms = {
   'cut': '200 1 plain',
   'restart': '200 1 plain loaded restart bystander',
