@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The functions of libblixard-compat. Each has the parameters and the meaning that it had in
- * release 2efc159, without "compat_" in its name; docs/compatibility.md lists the exceptions.
+ * release 2efc159, without "compat_" in its name; docs/upgrading.md lists the exceptions.
  */
 #ifndef BLIXARD_COMPAT_CALLS_H
 #define BLIXARD_COMPAT_CALLS_H

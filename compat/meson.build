@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The interface of release 2efc159 on today's public calls: see docs/compatibility.md. The library is
+# The interface of release 2efc159 on today's public calls: see docs/upgrading.md. The library is
 # static, because its programs are built again anyway.
 lib_blixard_compat = static_library('blixard-compat',
   files('base.c', 'fields.c', 'founding.c', 'node.c', 'placement.c', 'record.c', 'service.c',

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Warnings for words that release 3565d22b accepted with another meaning. Each names a spelling for
- * either meaning. docs/compatibility.md lists them. parsed is today's reading of text. */
+ * either meaning. docs/upgrading.md lists them. parsed is today's reading of text. */
 #ifndef BLX_CLI_FORMER_H
 #define BLX_CLI_FORMER_H
 

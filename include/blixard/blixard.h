@@ -4,7 +4,7 @@
  * agree, by Raft, on a tree of paths and values.
  *
  * Most programs need only these twenty calls. The page of each names the calls that go with it.
- * docs/embed/guide.md has a whole daemon.
+ * docs/embed/guide.md has a whole daemon, and docs/embed/calls.md the everyday calls on one page.
  *
  * To be a member, or to reach one:
  *
@@ -35,8 +35,8 @@
  *	blx_service_start()    have it run on some member
  *	blx_workload_report()  say that it runs, or has ended
  *
- * This header includes all the others. These rules hold in all of them, unless a comment says
- * otherwise:
+ * This header declares all calls of libblixard. blixard-ops.h, sim.h and testcluster.h declare
+ * those of the other libraries. These rules hold in all headers, unless a comment says otherwise:
  *
  * - A function with a blx_error or a ret_ parameter returns 0 or a negative code (error.h). So does
  *   one that adds to a transaction.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The doctor finds what is wrong with a cluster, and says what to do.
- * docs/operate/troubleshooting.md lists its checks. These functions are in libblixard-ops.
+ * docs/reference/doctor.md lists its checks. These functions are in libblixard-ops.
  */
 #ifndef BLIXARD_DOCTOR_H
 #define BLIXARD_DOCTOR_H

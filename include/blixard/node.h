@@ -330,7 +330,7 @@ BLX_API void blx_node_opts_init(blx_node_opts *opts);
  * Use this call with libblixard, where the member has all modules. With libblixard-store it has
  * none, whatever else the program links. So a program that links modules uses
  * blx_node_create_store_only(), blx_node_create_with_migration() or blx_node_create_with_services()
- * (docs/embed/library.md). BLX_ENOSYS: the flags have BLX_NODE_SERVICES, and the member has no
+ * (docs/embed/linking.md). BLX_ENOSYS: the flags have BLX_NODE_SERVICES, and the member has no
  * service module.
  */
 BLX_API int blx_node_create(const blx_node_opts *opts, blx_node **ret_node, blx_error *error);

@@ -2,7 +2,7 @@
 /*
  * A simulator for the logic of a program. Actors use a cluster through ordinary handles, while
  * members crash, links break and the actors themselves are paused. Time is virtual, and a seed
- * decides everything. docs/embed/library.md has an example. These functions are in libblixard-sim,
+ * decides everything. docs/embed/testing.md has an example. These functions are in libblixard-sim,
  * and the rules of testcluster.h for virtual time apply.
  *
  * A run creates a cluster, calls setup, and calls act again and again for each actor while the

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A whole cluster in the memory of a test. Its members run the code of real ones on simulated
- * disks and a simulated network, and use no file and no socket. docs/embed/library.md has examples.
+ * disks and a simulated network, and use no file and no socket. docs/embed/testing.md has examples.
  *
  * These functions are in libblixard-sim, which also has all functions of libblixard. A test links
  * it instead of libblixard. It aborts the program if it has no memory for a disk or the network.

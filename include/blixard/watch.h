@@ -69,7 +69,7 @@ enum blx_watch_flags {
 	/*
 	 * With BLX_WATCH_INITIAL, for a cache: the watch does not end with BLX_EVENT_COMPACTED, but
 	 * reports the present values and BLX_EVENT_SYNCED again. So empty the cache at that event.
-	 * A change of access rules has the same effect. Except in a blx_watch_open() that waits,
+	 * The loss of a right has the same effect. Except in a blx_watch_open() that waits,
 	 * the watch repeats its reads after temporary errors, such as BLX_ENOQUORUM.
 	 */
 	BLX_WATCH_RESUME = 32

@@ -2,7 +2,7 @@
 /*
  * The names of release 0.0 that do not clash with today's. Each stands for its replacement.
  * blixard.h includes this header, unless BLX_NO_DEPRECATED is defined: define that to find the
- * places to port. The names that do clash are in libblixard-compat (docs/compatibility.md).
+ * places to port. The names that do clash are in libblixard-compat (docs/upgrading.md).
  */
 #ifndef BLIXARD_DEPRECATED_NAMES_H
 #define BLIXARD_DEPRECATED_NAMES_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Autopilot: decides which member the leader promotes, demotes or removes next, and why it leaves
- * each other one alone. docs/operate/hosts.md explains the rules. Pure.
+ * each other one alone. docs/design/membership.md explains the rules. Pure.
  */
 #ifndef BLX_PLAN_PILOT_H
 #define BLX_PLAN_PILOT_H

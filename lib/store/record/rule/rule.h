@@ -23,7 +23,7 @@
 #define BLX__COLOCATIONS_DIR ":colocations"
 
 /* Returns whether the service may go from one state to the other. See the table in
- * docs/operate/services.md. */
+ * docs/design/services.md. */
 bool blx__service_state_follows(int from, int to);
 
 /* Returns whether any rule applies to what the operation may change. */
