@@ -161,6 +161,7 @@ UNITS = {"us p50": "µs, median", "ms p50": "ms, median", "ms max": "ms, longest
          "MB written each, all members": "MB written per put, all members"}
 BESIDE_PACEMAKER = ("blixard", "Pacemaker")
 # By the peer and the title of their table. A section without results gives no rows.
+BESIDE_NOMAD = ("blixard", "Nomad")
 HEADLINES = {
     ("etcd", "three members"): (
         Headline("puts per second, 64 writers", "sockets", "put 256 B, 64 writers", "per s"),
@@ -173,7 +174,10 @@ HEADLINES = {
         Headline("outage, partition, s", "peers", "partition", "s", BESIDE_PACEMAKER)),
     ("Nomad", "services, default settings"): (
         Headline("memory of an idle host, MB", "nomad", "an idle host: memory, PSS", "MB"),
-        Headline(r"start of \1 processes, s", "nomad", r"(\d+) processes: all answer", "s")),
+        Headline(r"start of \1 processes, s", "nomad", r"(\d+) processes: all answer", "s"),
+        Headline("outage, power failure, s", "nomad_faults", "power failure, follower", "s of outage", BESIDE_NOMAD),
+        Headline("outage, partition, s", "nomad_faults", "partition of .*", "s of outage", BESIDE_NOMAD),
+        Headline("meanwhile running twice, s", "nomad_faults", "partition of .*", "s with two services", BESIDE_NOMAD)),
 }
 IDLE = "none when a section began"  # the condition "other work"
 MARKED = re.compile(r"(?s)(<!-- bench/publish -->\n).*(<!-- end -->\n)")
