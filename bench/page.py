@@ -160,8 +160,8 @@ UNITS = {"us p50": "µs, median", "ms p50": "ms, median", "ms max": "ms, longest
          "us CPU each, all members": "µs of CPU per put, all members",
          "MB written each, all members": "MB written per put, all members"}
 BESIDE_PACEMAKER = ("blixard", "Pacemaker")
-# By the peer and the title of their table. A section without results gives no rows.
 BESIDE_NOMAD = ("blixard", "Nomad")
+# By the peer and the title of their table. A section without results gives no rows.
 HEADLINES = {
     ("etcd", "three members"): (
         Headline("puts per second, 64 writers", "sockets", "put 256 B, 64 writers", "per s"),
