@@ -5,10 +5,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MEMBERS     3
-#define GROUPS_MAX  5
-#define KEYS_MAX    6
-#define WRITERS_MAX 16
+#define MEMBERS           3
+#define GROUPS_MAX        5
+#define KEYS_MAX          6
+#define WRITERS_MAX       16
+#define SHORT_ELECTION_MS 20
 
 /* A load lasts until each client has succeeded this often. A long one measures more exactly. */
 #define SHARE      8
@@ -26,7 +27,7 @@ struct load {
 	unsigned clients;
 	bool is_long;
 	unsigned wishes_count;
-	struct wish wishes[4];
+	struct wish wishes[WRITERS_MAX];
 	uint32_t groups[KEYS_MAX]; /* of each key, in the order of the keys */
 };
 
@@ -44,11 +45,11 @@ static unsigned in_flight;
 static bool is_stopping;
 static uint64_t random_state;
 
-static void begin(uint32_t groups)
+static void begin(uint32_t groups, uint32_t election_ms)
 {
 	blx_testcluster_opts opts = {.size = sizeof opts,
 		.flags = BLX_TESTCLUSTER_VIRTUAL_TIME,
-		.election_timeout_ms = RIG_ELECTION_MS,
+		.election_timeout_ms = election_ms,
 		.seed = rig_first_seed()};
 
 	random_state = opts.seed + groups;
@@ -65,7 +66,7 @@ static void begin(uint32_t groups)
 			OK(rig_put(handles[0], paths[key][group], "0"));
 		}
 	}
-	rig_sleep(10 * RIG_ELECTION_MS); /* the leaders are balanced */
+	rig_sleep(10 * election_ms); /* the leaders are balanced */
 }
 
 /* Knuth's MMIX generator. */
@@ -245,7 +246,7 @@ Test(contention, transactions_with_crossing_homes_get_half_the_rate_of_the_best_
 {
 	static const uint32_t placements[][3] = {{1, 1, 2}, {2, 2, 1}, {1, 2, 1}, {2, 1, 2}};
 
-	begin(2);
+	begin(2, RIG_ELECTION_MS);
 	for (unsigned clients = 4; clients <= WRITERS_MAX; clients *= 4) {
 		struct load load = {.clients = clients,
 			.wishes_count = 2,
@@ -263,7 +264,7 @@ Test(contention, random_sets_of_keys_over_random_placements_get_half_the_rate_of
 {
 	struct rates best;
 
-	begin(GROUPS_MAX);
+	begin(GROUPS_MAX, RIG_ELECTION_MS);
 	best = run_one_lock(8);
 	for (uint32_t groups = 2; groups <= GROUPS_MAX; groups++) {
 		for (unsigned keys = 2; keys <= KEYS_MAX; keys++) {
@@ -286,7 +287,7 @@ Test(contention, writers_of_one_group_batches_and_readers_get_their_shares_too)
 		{{7, OVERWRITE}, {6, OVERWRITE}}, {{7, AUDIT}, {6, AUDIT}}, {{7, READ}, {2, READ}}};
 	struct rates best;
 
-	begin(2);
+	begin(2, RIG_ELECTION_MS);
 	best = run_one_lock(8);
 	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
 		assert_share(
@@ -296,4 +297,20 @@ Test(contention, writers_of_one_group_batches_and_readers_get_their_shares_too)
 				.groups = {1, 2, 1}},
 			best);
 	}
+}
+
+/* Client 2 uses the learner. A new transaction waits in group 2 for longer than its intent in group
+ * 1 lasts, and then finds that lock taken. Only a retry that keeps its age is fast enough. */
+Test(contention, a_client_of_a_learner_gets_its_share_behind_a_long_queue)
+{
+	struct load load = {
+		.clients = WRITERS_MAX, .wishes_count = WRITERS_MAX, .groups = {3, 1, 2}};
+
+	begin(3, SHORT_ELECTION_MS);
+	OK(blx_member_demote(handles[0], "n3", 0, &error));
+	rig_sleep(20 * SHORT_ELECTION_MS); /* its replicas have moved */
+	for (unsigned i = 0; i < WRITERS_MAX; i++) {
+		load.wishes[i] = (struct wish){i < 2 ? 3 : i == 2 ? 6 : 5, UPDATE};
+	}
+	assert_share(&load, run_one_lock(WRITERS_MAX));
 }

@@ -21,9 +21,6 @@
  * parts than this are prepared at once in any case, or their rounds might miss the deadline. */
 #define ORDERED_PARTS_MAX 3
 
-/* Only the learner knows the retries of a delegated write, which counts as having this many. */
-#define DELEGATED_RETRIES 5
-
 static void forget(const struct blx__holder *holder, struct blx__request *request)
 {
 	struct commit *commit = request->place;
@@ -69,7 +66,7 @@ static struct blx__errand_opts errand_of(struct commit *commit, unsigned group, 
 
 /* ---- the answer ------------------------------------------------------------------- */
 
-/* Ends the request with the reply to its write. */
+/* Ends the attempt's request with the reply to its write, or has the write repeated. */
 static void answer(struct commit *commit, const struct blx__write_reply *reply, bool is_final)
 {
 	struct blx__response response = {.code = reply->code,
@@ -92,7 +89,9 @@ static void answer(struct commit *commit, const struct blx__write_reply *reply, 
 		response.message = blx_strerror(reply->code);
 		response.message_len = strlen(response.message);
 	}
-	blx__request_finish(commit->request, &response);
+	if (!blx__commit_repeats_delegated(commit, &response)) {
+		blx__request_finish(commit->request, &response);
+	}
 }
 
 static bool is_final(int code)
@@ -513,11 +512,10 @@ static void start_attempt(struct commit *commit)
 	struct blx__attempt *attempt = &commit->attempt;
 	int64_t time_ms =
 		blx__voter_clocks_time_ms(system) + commit->shards->ahead_ms[attempt->home];
-	bool is_delegated = (commit->request->flags & BLX__CALL_DELEGATED) != 0;
 
 	attempt->deadline_ms = (uint64_t)((time_ms > 0 ? time_ms : 0) + span_ms(system));
 	if (!commit->has_order && blx__group_version(system) >= BLX__FORMAT_CONTENTION) {
-		attempt->retries = is_delegated ? DELEGATED_RETRIES : commit->request->tries;
+		attempt->retries = commit->request->tries;
 		attempt->is_ordered = commit->count == 1 ||
 				      (commit->count <= ORDERED_PARTS_MAX &&
 					      (commit->request->tries > 0 || commit->has_waited));

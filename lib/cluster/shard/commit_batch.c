@@ -45,8 +45,8 @@ static int sign_line(void *data, const struct blx__txn_line *line)
 	return line->kind != BLX__TXN_PUT;
 }
 
-/* A retry goes alone, because a group may refuse to share the lock each time. Only the learner
- * knows whether a delegated write is a retry. */
+/* A retry goes alone, because a group may refuse to share the lock each time. A delegated write
+ * may be a retry of the learner. */
 static bool may_batch(const struct commit *commit)
 {
 	const struct blx__txn_reader *txn = &commit->txn;

@@ -80,6 +80,10 @@ void blx__commit_drop_intents(struct commit *commit, unsigned from);
 /* Returns the attempt for its PREPARE or DECIDE in the group, which says whether that may wait. */
 struct blx__attempt blx__commit_step(struct commit *commit, unsigned group);
 
+/* Takes the request from an attempt that a lock has refused, if a learner has delegated it and this
+ * member is to repeat it. Returns whether it has. */
+bool blx__commit_repeats_delegated(struct commit *commit, const struct blx__response *response);
+
 /* ---- commit_divide.c ---- */
 
 /* Finds the home and the other groups. BLX_ENOMEM. */

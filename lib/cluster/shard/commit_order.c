@@ -18,17 +18,13 @@
 #include "cluster/shard/commit_impl.h"
 #include "cluster/shard/errand.h"
 #include "cluster/shard/intent.h"
+#include "cluster/shard/route.h"
 #include "core/base/assert.h"
 #include "core/base/time.h"
 
 static unsigned highest_part(const struct commit *commit)
 {
 	return commit->count > 0 ? commit->parts[commit->count - 1].group : BLX__SYSTEM_GROUP;
-}
-
-static bool is_delegated(const struct commit *commit)
-{
-	return (commit->request->flags & BLX__CALL_DELEGATED) != 0;
 }
 
 static uint8_t age_of(const struct commit *commit)
@@ -65,6 +61,26 @@ struct blx__attempt blx__commit_step(struct commit *commit, unsigned group)
 	return step;
 }
 
+/* A learner's retry would arrive as a new write, without its age. So the coordinator repeats a
+ * delegated write itself, but only in the first half of its time: the learner is to know before
+ * its deadline that the write was not applied. */
+bool blx__commit_repeats_delegated(struct commit *commit, const struct blx__response *response)
+{
+	struct blx__request *request = commit->request;
+
+	if ((request->flags & BLX__CALL_DELEGATED) == 0 || response->code != BLX__ELOCKED ||
+		response->outcome != BLX_OUTCOME_NOT_APPLIED ||
+		blx__request_left_ms(request) <= request->timeout_ms / 2) {
+		return false;
+	}
+	INVARIANT(!request->maybe_applied);
+	commit->request = NULL;
+	blx__request_release(request);
+	request->group = BLX__SYSTEM_GROUP; /* as it has arrived */
+	blx__route_again(commit->shards, request, BLX__ELOCKED);
+	return true;
+}
+
 /* ---- contended keys --------------------------------------------------------------- */
 
 struct contention {
@@ -88,8 +104,7 @@ static int visit_key(void *data, const struct blx__txn_line *line)
 	return *until_ns > contention->now_ns;
 }
 
-/* A failed optimistic attempt holds its other locks for a round, which delays those who wait. Only
- * the learner knows whether a delegated write is a retry. */
+/* A failed optimistic attempt holds its other locks for a round, which delays those who wait. */
 static bool is_contended(const struct commit *commit)
 {
 	struct contention contention = {.shards = commit->shards,
@@ -97,17 +112,15 @@ static bool is_contended(const struct commit *commit)
 		.is_retry = commit->request->tries > 0};
 
 	return blx__txn_visit(&commit->txn, visit_key, &contention) != 0 || contention.is_retry ||
-	       commit->has_waited || is_delegated(commit);
+	       commit->has_waited;
 }
 
 /* ---- intents ---------------------------------------------------------------------- */
 
-/* Returns the next group after this one that needs an intent, or the system group. The retry of a
- * delegated write would lose its age, so it waits by an intent in its highest part too: that wait
- * is longer. */
+/* Returns the next group after this one that needs an intent, or the system group. */
 static unsigned next_intent(const struct commit *commit, unsigned after)
 {
-	unsigned end = highest_part(commit) + is_delegated(commit);
+	unsigned end = highest_part(commit);
 	unsigned next = end;
 
 	for (unsigned i = 0; i < commit->lines; i++) {
