@@ -351,6 +351,19 @@ void sim_recovery_note_copy(struct sim_availability *judge, const struct sim_cla
 	}
 }
 
+/* A copy runs on until the deployment's address has left its host. The real unit of an address has
+ * no process, and stops at once; the simulated one may take its time like any other. */
+static bool address_lingers(const struct sim_cluster *cluster)
+{
+	for (unsigned i = 0; cluster->copies.count > SIM_VIP_UNIT && i < cluster->count; i++) {
+		if (cluster->members[i].manager.list[SIM_VIP_UNIT].active ==
+			BLX_UNIT_DEACTIVATING) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Returns how many copies could answer. A host that begins to fit restarts the times. */
 static unsigned count_possible(
 	struct sim_availability *judge, const struct blx__deployment *record, unsigned unit)
@@ -365,6 +378,9 @@ static unsigned count_possible(
 	if (sim_shards_lag(
 		    &judge->conditions, judge->conditions.leader)) { /* it makes the copies */
 		sim_restart_at(&gap->held, now_of(judge), SIM_EXCUSE_HOST_LAGS_IN_GROUP);
+	}
+	if (address_lingers(judge->cluster)) {
+		sim_restart_at(&gap->held, now_of(judge), SIM_EXCUSE_UNIT_FAULT);
 	}
 	if ((hosts & ~gap->hosts) != 0) {
 		sim_restart_at(&gap->held, now_of(judge), SIM_EXCUSE_NO_FIT);
