@@ -235,7 +235,7 @@ class NomadSite(Site):
     def is_whole(self) -> bool:
         """Autopilot removes a server that was away, and lets it vote only 10 s after its return."""
         nodes = [(node["Status"], node["SchedulingEligibility"]) for node in self.api("nodes") or []]
-        servers = (self.api("operator/raft/configuration") or {}).get("Servers", [])
+        servers = (self.api("operator/raft/configuration") or {}).get("Servers") or []
         has_quorum = [server["Voter"] for server in servers] == [True] * 3 and bool(self.api("status/leader"))
         return has_quorum and nodes == [("ready", "eligible")] * 3
 
