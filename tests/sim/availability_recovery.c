@@ -372,15 +372,15 @@ static unsigned count_possible(
 	unsigned hosts = sim_fitting_hosts(judge, unit);
 	unsigned count = (unsigned)__builtin_popcount(hosts);
 
+	if (address_lingers(judge->cluster)) {
+		disturb(judge, unit, SIM_EXCUSE_UNIT_FAULT);
+	}
 	sim_restart_merge(&gap->held, judge->conditions.since);
 	sim_restart_merge(&gap->held, judge->disturbed[unit]);
 	sim_restart_merge(&gap->held, sim_shards_since(&judge->conditions, NULL));
 	if (sim_shards_lag(
 		    &judge->conditions, judge->conditions.leader)) { /* it makes the copies */
 		sim_restart_at(&gap->held, now_of(judge), SIM_EXCUSE_HOST_LAGS_IN_GROUP);
-	}
-	if (address_lingers(judge->cluster)) {
-		sim_restart_at(&gap->held, now_of(judge), SIM_EXCUSE_UNIT_FAULT);
 	}
 	if ((hosts & ~gap->hosts) != 0) {
 		sim_restart_at(&gap->held, now_of(judge), SIM_EXCUSE_NO_FIT);
