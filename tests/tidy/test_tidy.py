@@ -35,7 +35,7 @@ CLEAN = {
     "tests/live/meson.build": "# SPDX-License-Identifier: Apache-2.0\n",
     "tests/live/a.sh": "# SPDX-License-Identifier: Apache-2.0\nsleep 2 # nothing may happen\n"
                        "f -- sleep 100 &\n",
-    "lib/core/base/assert.c": LICENCE + "void f(void);\nvoid f(void)\n{\n\tabort();\n}\n",
+    "lib/core/base/abort.c": LICENCE + "void f(void);\nvoid f(void)\n{\n\tabort();\n}\n",
 }
 
 LONG = "void f(void)\n{\n" + "\tf();\n" * 69 + "}\n"
