@@ -120,8 +120,7 @@ def rollout(hosts: Site, copies: int) -> Iterator[Figure]:
         hosts.await_rollout(app)
         with client(hosts, app.name) as requests:
             wall_s, cpu_s, _ = time_action(hosts, roll)
-        # Nomad may call a rollout successful before its discovery has all copies. Ours must not.
-        if not soon(lambda: len(hosts.answering(app.name, "2")) == copies, 0 if hosts.product == "blixard" else 30):
+        if len(hosts.answering(app.name, "2")) != copies:
             raise Fault(f"{hosts.product}: the rollout has left other copies than those of its version")
         hosts.stop(app.name)
         hosts.wait(lambda: hosts.processes() == 1, "the copies have ended")
