@@ -446,7 +446,7 @@ foreach name : ['partition', 'paused-leader', 'killed-leader', 'restarted-all', 
   'remove-while-shrinking', 'remove-undone-by-crash', 'absent-founder', 'replaced-founder', 'offer-before-open',
   'rebuilt-idle-group', 'answer-to-former-run', 'retry-refused', 'one-time', 'unrecorded-snapshots',
   'same-snapshot-name', 'start-with-full-log', 'space-after-join', 'lost-disk-joiner', 'dead-connection',
-  'watch-below-floor', 'space-returns', 'two-snapshot-files',
+  'watch-below-floor', 'space-returns', 'two-snapshot-files', 'killed-snapshots',
   'leave-absent', 'leave-by-autopilot', 'leave-by-force', 'leave-crashes', 'leave-given-up', 'leave-old-map',
   'full-group-leader', 'woken-follower', 'leave-last-voter', 'leave-refused', 'remove-behind-change',
   'leave-missing-link', 'leave-overlapping', 'leave-uncommitted', 'leave-without-quorum']
