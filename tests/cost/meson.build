@@ -8,7 +8,8 @@ if get_option('optimization') == '2'
     cost_site = executable('cost-site', files('site.c', '../support/port.c'),
       include_directories: [inc_public, inc_lib, inc_tests], link_with: blixard_layers + [lib_ops],
       dependencies: ops_deps + [dep_raft, dep_uv, dep_systemd])
-    test('cost-doctor', find_program('doctor.py'), args: [blixard_exe, cost_site], suite: 'cost', timeout: 240)
+    test('cost-doctor', find_program('doctor.py'), args: [blixard_exe, cost_site],
+      suite: ['cost', 'all'], timeout: 240)
     cost_page = executable('cost-page', files('page.c'), link_args: '-Wl,--wrap=recv',
       include_directories: [inc_public, inc_lib], link_with: blixard_layers + [lib_ops],
       dependencies: ops_deps + [dep_raft, dep_uv, dep_systemd])

@@ -51,7 +51,8 @@ foreach name : alone + ['managers', 'overtime', 'doctor_hosts', 'forged', 'drain
   'rounds', 'services_sharded', 'channels', 'region_services', 'deploy', 'jobs', 'kinds', 'clone', 'recover_data',
   'overdue_stop']
   test('live-' + name, find_program(name + '.sh'), env: live_env,
-    depends: [blixard_exe, beat, helper_exe], suite: name in ['page', 'managers'] ? ['live', 'all'] : 'live',
+    depends: [blixard_exe, beat, helper_exe],
+    suite: name in ['page', 'managers', 'overtime', 'doctor_hosts'] ? ['live', 'all'] : 'live',
     is_parallel: name not in alone, timeout: 240)
 endforeach
 foreach name, args : {'vm_volumes': [], 'vm_volumes-all': ['all']}
@@ -67,7 +68,7 @@ serve = executable('serve', files('serve.c'), dependencies: [dep_systemd])
 if dep_curl.found()
   test('live-checks', find_program('checks.sh'),
     env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(), 'SERVE': serve.full_path()},
-    depends: [blixard_exe, agentd_exe, serve], suite: 'live', is_parallel: false, timeout: 240)
+    depends: [blixard_exe, agentd_exe, serve], suite: ['live', 'all'], is_parallel: false, timeout: 240)
   test('live-ports', find_program('ports.sh'),
     env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(), 'SERVE': serve.full_path()},
     depends: [blixard_exe, agentd_exe, serve], suite: 'live', timeout: 240)
@@ -109,7 +110,7 @@ endif
 test('live-fence_agents', find_program('fence_agents.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
   depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 300)
-foreach name, suite : {'data_check': 'live', 'data_copy': 'live', 'apply_data': ['live', 'all']}
+foreach name, suite : {'data_check': ['live', 'all'], 'data_copy': 'live', 'apply_data': ['live', 'all']}
   test('live-' + name, find_program(name + '.sh'), suite: suite, timeout: 240,
     env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(),
       'BLIXARD_HELPER': helper_exe.full_path()},

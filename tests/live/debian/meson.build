@@ -24,7 +24,7 @@ storms = {
 if import('fs').is_dir(meson.project_source_root() / 'build-tools' / 'debian')
   storms += {'debian': '--debian 40 1 pairs loaded restart queued'}
   test('live-packages', find_program('packages.sh'), env: debian_env,
-    depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 600)
+    depends: [blixard_exe, agentd_exe], suite: ['live', 'all'], timeout: 600)
   test('live-job_shutdown', find_program('job_shutdown.sh'), env: debian_env,
     depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 400)
   test('live-files', find_program('files.sh'), env: debian_env,
@@ -43,7 +43,7 @@ if import('fs').is_dir(meson.project_source_root() / 'build-tools' / 'debian')
     depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 1200)
   demo_postgres = find_program(meson.project_source_root() / 'scripts' / 'demo-postgres')
   test('live-postgres', demo_postgres, args: [meson.project_build_root(), '--quick'],
-    depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 600)
+    depends: [blixard_exe, agentd_exe], suite: ['live', 'all'], timeout: 600)
   test('live-postgres-defaults', demo_postgres, args: [meson.project_build_root()],
     depends: [blixard_exe, agentd_exe], suite: ['live', 'all'], timeout: 900)
   test('live-site', find_program(meson.project_source_root() / 'scripts' / 'demo-site'),
