@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workload/leader/decide/stay.h"
 
+#include "core/base/assert.h"
 #include "store/record/service/waiver.h"
 
 #include <stdio.h>
@@ -128,4 +129,18 @@ bool blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *s
 	explain(&hand, waits);
 	blx__hand_end(&hand, moves, NULL);
 	return true;
+}
+
+void blx__plan_maintenance_end(struct blx__scene *scene, const struct blx__scene_service *service,
+	struct blx__moves *moves)
+{
+	struct blx__hand hand;
+
+	PRE(blx__scene_is_clear(
+		scene, service)); /* the maintenance may be what makes others wait */
+
+	if (blx__hand_begin(&hand, scene, service->name)) {
+		hand.service->node_maintenance = 0;
+		blx__hand_end(&hand, moves, NULL);
+	}
 }

@@ -21,6 +21,11 @@ bool blx__stay_is_untraced(const struct blx__scene_service *service);
 bool blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves);
 
+/* A node's maintenance holds a service only while that node has the service, or may still run it.
+ * Ends it for a service that is clear, by whatever way the service has lost its owner. */
+void blx__plan_maintenance_end(struct blx__scene *scene, const struct blx__scene_service *service,
+	struct blx__moves *moves);
+
 /* Returns true if blx__plan_stay() has nothing to do while the owner is steady (settled.h). */
 bool blx__stay_is_settled(const struct blx__scene_service *service);
 

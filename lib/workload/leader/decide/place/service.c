@@ -400,6 +400,8 @@ static void look_at(struct blx__scene *scene, const struct blx__scene_service *s
 			blx__scene_has_stopped(scene, service)) {
 			retire(scene, service, moves);
 		}
+	} else if (service->node_maintenance) {
+		blx__plan_maintenance_end(scene, service, moves);
 	} else if (!(service->vm &&
 			   service->reason == BLX_REASON_NO_ADDRESS) && /* deployment/copy.c */
 		   blx__gates_are_confirmed(scene, service) &&
