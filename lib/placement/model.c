@@ -169,7 +169,7 @@ static bool node_fill(blx_place_model *model, struct blx__plan_node *node, const
 		.cpu = info->cpu,
 		.memory = info->memory,
 		.capabilities_count = info->capabilities_count,
-		.drivers_only = info->drivers_only != 0,
+		.drivers_only = info->drivers_only && !info->gone, /* not of its successor */
 		.drivers_count = info->drivers_count,
 		.taints_count = info->taints_count};
 	node->labels = blx__calloc(info->labels_count + 3, sizeof *node->labels);

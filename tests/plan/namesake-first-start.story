@@ -44,6 +44,13 @@ then named says has joined, and waits for its node; it starts by itself when a i
 when an operator starts old
 then old says its data is on a, which a new member has replaced; when that member is Active, choose within 3 s
 
+# It counts although the removed host ran no units.
+when the node record of a says drivers_only true
+when the directory /both on a is filled
+when the directory /both on b is filled
+given both is to run data {"path":"/both"}
+then both says /both has files without a stamp on a, b; within 3 s
+
 # It has the only copy, so the start must wait for its node.
 when the directory /only on a is filled
 given only is to run data {"path":"/only"}

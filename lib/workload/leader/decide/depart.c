@@ -223,6 +223,9 @@ static void hand_over(struct blx__hand *hand, const struct blx__scene_node *node
 	info->lease = 0;
 	info->member = 0;
 	info->gone = 0;
+	info->drivers_only = 0;
+	info->drivers_count = 0;
+	memset(info->drivers, 0, sizeof info->drivers);
 	info->evicted = 0;
 	info->maintenance = 0;
 	info->draining = 0;

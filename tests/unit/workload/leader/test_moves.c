@@ -827,6 +827,18 @@ Test(moves, repeated_migrations_to_a_replaced_node_do_not_keep_its_new_member_ou
 	cr_assert(!has(BLX_RECORD_HOST, "b", "gone"), "%s", value_of(BLX_RECORD_HOST, "b"));
 }
 
+Test(moves, new_member_gets_its_node_without_the_drivers_of_the_former, .init = begin, .fini = end)
+{
+	put(BLX_RECORD_HOST, "b",
+		"{\"status\":\"Failed\",\"lease\":1000,\"member\":1,\"gone\":true,"
+		"\"zone\":\"east\",\"drivers\":[\"old\"],\"drivers_only\":true}");
+
+	look();
+
+	cr_assert(has(BLX_RECORD_HOST, "b", "east"));
+	cr_assert(!has(BLX_RECORD_HOST, "b", "drivers"), "%s", value_of(BLX_RECORD_HOST, "b"));
+}
+
 /* apply() also checks that no move of a pass fails because of another. */
 Test(moves, many_requests_for_one_service_do_not_starve_other_deciders, .init = begin, .fini = end)
 {

@@ -207,7 +207,7 @@ static bool is_unusual(const void *entry)
 static struct blx__scene_power power_of(const struct blx__host *record)
 {
 	const struct blx__fencing *fencing = &record->fencing;
-	struct blx__scene_power power = {.lacks_units = record->drivers_only != 0};
+	struct blx__scene_power power = {.lacks_units = record->drivers_only && !record->gone};
 
 	if (record->fence_agent[0] != '\0' && record->member != 0) {
 		power.digest =
