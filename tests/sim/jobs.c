@@ -49,7 +49,8 @@ static void reload_begin(struct sim_manager *manager)
 	}
 	manager->copies->reloads++;
 	jobs->is_reload_due = false;
-	jobs->busy_until_ns = later(world->now_ns, silent_until_ns(jobs)) + jobs->reload_ns;
+	sim_jobs_stall(
+		manager, false, later(world->now_ns, silent_until_ns(jobs)) + jobs->reload_ns);
 	sim_event_at(world, &jobs->reload, jobs->busy_until_ns);
 }
 
@@ -226,10 +227,16 @@ bool sim_jobs_may_answer(struct sim_manager *manager, struct sim_event *event)
 	return event_is_due(manager, event, silent_until_ns(&manager->jobs));
 }
 
+/* A stall that begins in the instant in which another ends continues that one, because PID 1 has
+ * answered no ping in between. So a hang that the watches know of ends only in on_notice(). */
 void sim_jobs_stall(struct sim_manager *manager, bool is_bus_only, uint64_t until_ns)
 {
-	uint64_t *until = is_bus_only ? &manager->jobs.bus_until_ns : &manager->jobs.busy_until_ns;
+	struct sim_jobs *jobs = &manager->jobs;
+	uint64_t *until = is_bus_only ? &jobs->bus_until_ns : &jobs->busy_until_ns;
 
+	if (sim_manager_world(manager)->now_ns > silent_until_ns(jobs)) {
+		jobs->hangs_ns = 0;
+	}
 	*until = later(*until, until_ns);
 }
 
@@ -261,11 +268,11 @@ void sim_jobs_hang(struct sim_manager *manager, bool is_bus_only, uint64_t until
 	struct sim_world *world = sim_manager_world(manager);
 	struct sim_jobs *jobs = &manager->jobs;
 
-	if (jobs->hangs_ns == 0 || world->now_ns >= silent_until_ns(jobs)) {
+	sim_jobs_stall(manager, is_bus_only, until_ns);
+	if (jobs->hangs_ns == 0) {
 		jobs->hangs_ns = world->now_ns + NOTICE_NS;
 		sim_event_at(world, &jobs->notice, jobs->hangs_ns);
 	}
-	sim_jobs_stall(manager, is_bus_only, until_ns);
 }
 
 uint64_t sim_jobs_stop_ns(struct sim_manager *manager, uint64_t own_ns)

@@ -102,6 +102,7 @@ test('sim-unit-kinds', blixard_sim, args: ['--unit-kinds', files('unit_kinds.txt
 foreach name, sources : {
     'lincheck': ['lincheck.c', 'history.c'],
     'disk': [],
+    'hangs': ['jobs.c'],
     'tally': ['tally.c', 'excuses.c'],
   }
   test('sim-' + name,
