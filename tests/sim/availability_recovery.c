@@ -351,19 +351,6 @@ void sim_recovery_note_copy(struct sim_availability *judge, const struct sim_cla
 	}
 }
 
-/* A copy runs on until the deployment's address has left its host. The real unit of an address has
- * no process, and stops at once; the simulated one may take its time like any other. */
-static bool address_lingers(const struct sim_cluster *cluster)
-{
-	for (unsigned i = 0; cluster->copies.count > SIM_VIP_UNIT && i < cluster->count; i++) {
-		if (cluster->members[i].manager.list[SIM_VIP_UNIT].active ==
-			BLX_UNIT_DEACTIVATING) {
-			return true;
-		}
-	}
-	return false;
-}
-
 /* Returns how many copies could answer. A host that begins to fit restarts the times. */
 static unsigned count_possible(
 	struct sim_availability *judge, const struct blx__deployment *record, unsigned unit)
@@ -372,9 +359,6 @@ static unsigned count_possible(
 	unsigned hosts = sim_fitting_hosts(judge, unit);
 	unsigned count = (unsigned)__builtin_popcount(hosts);
 
-	if (address_lingers(judge->cluster)) {
-		disturb(judge, unit, SIM_EXCUSE_UNIT_FAULT);
-	}
 	sim_restart_merge(&gap->held, judge->conditions.since);
 	sim_restart_merge(&gap->held, judge->disturbed[unit]);
 	sim_restart_merge(&gap->held, sim_shards_since(&judge->conditions, NULL));

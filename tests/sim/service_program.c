@@ -84,7 +84,7 @@ static void begin(struct sim_unit *unit)
 }
 
 /* A stop may take the stop timeout twice: for ExecStop=, and after SIGTERM. */
-static uint64_t terminate(struct sim_unit *unit)
+static uint64_t terminate_slowly(struct sim_unit *unit)
 {
 	struct sim_manager *manager = unit->manager;
 	bool hangs = sim_chance(&manager->rng, 200);
@@ -97,6 +97,16 @@ static uint64_t terminate(struct sim_unit *unit)
 		return took_ns;
 	}
 	wake_after(unit, took_ns);
+	return 0;
+}
+
+/* The real unit of a deployment's address has no process and no ExecStop=, so it stops at once. */
+static uint64_t terminate(struct sim_unit *unit)
+{
+	if (unit->number != SIM_VIP_UNIT) {
+		return terminate_slowly(unit);
+	}
+	wake_after(unit, 0);
 	return 0;
 }
 
@@ -117,7 +127,7 @@ static void wake(struct sim_unit *unit)
 	const struct sim_service *service = sim_service_of(unit);
 
 	if (service->state == SIM_SUB_STOP) {
-		bool fails = sim_chance(&unit->manager->rng, 100);
+		bool fails = unit->number != SIM_VIP_UNIT && sim_chance(&unit->manager->rng, 100);
 
 		sim_systemd_see_exit(unit, fails ? CLD_EXITED : CLD_KILLED, fails ? 1 : SIGTERM);
 	} else if (unit->ends != 0) {
