@@ -413,25 +413,25 @@ struct blx__agent_entry *blx__agent_ask(
 	entry = blx__agent_find(agent, key, key_len);
 	item = blx__agent_item(tree, key, key_len);
 	service = item != NULL ? blx__agent_decode(item, tree) : NULL;
-	if (service != NULL && entry == NULL) {
+	if (service == NULL) {
+		return NULL;
+	}
+	if (entry == NULL) {
 		entry = blx__agent_entry_create(agent, key, key_len);
 	}
-	if (service != NULL && entry != NULL) {
+	if (entry != NULL) {
 		entry->asked = true;
 		entry->asked_ns = agent->ops->mono_ns(agent->data);
 		entry_take(entry, service, item);
 	}
-	if (service != NULL) {
-		blx__free(service->extra);
-		blx__free(service);
-	}
-	return service != NULL ? entry : NULL;
+	blx__agent_record_destroy(service);
+	return entry;
 }
 
 void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, const char *name)
 {
-	BLX__CLEANUP_FREE struct blx__service *service = NULL;
 	struct blx__agent_entry *entry = NULL;
+	struct blx__service *service;
 	const struct blx__item *item;
 	struct blx__key key;
 
@@ -453,7 +453,7 @@ void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, 
 	} else if (agent->lacks_foreign && !service->shared) {
 		(void)blx__agent_ask(agent, tree, name); /* only an entry stops the unit */
 	}
-	blx__free(service->extra);
+	blx__agent_record_destroy(service);
 }
 
 /* ---- the regular run ------------------------------------------------------------- */

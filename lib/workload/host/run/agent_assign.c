@@ -13,6 +13,7 @@
 #include "core/base/mem.h"
 #include "store/record/service/definition.h"
 #include "store/record/service/ports.h"
+#include "workload/host/run/agent_record.h"
 
 #include <string.h>
 
@@ -281,6 +282,5 @@ void blx__agent_assign_step(
 				       !(choose(entry, service) && entry->assigned.is_recorded))) {
 		step->verb = 0;
 	}
-	blx__free(service != NULL ? service->extra : NULL);
-	blx__free(service);
+	blx__agent_record_destroy(service);
 }

@@ -11,6 +11,7 @@
 #include "store/record/service/ports.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/table/words.h"
+#include "workload/host/run/agent_record.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -218,10 +219,7 @@ static bool find_floating(const struct blx__agent_entry *entry, const struct blx
 	struct blx__service *service = entry->watches_former ? blx__agent_read(entry, tree) : NULL;
 
 	memcpy(ret_address, service != NULL ? service->address : entry->address, BLX__IP_TEXT_SIZE);
-	if (service != NULL) {
-		blx__free(service->extra);
-		blx__free(service);
-	}
+	blx__agent_record_destroy(service);
 	return ret_address[0] != '\0' && !entry->wish.shared;
 }
 
@@ -422,10 +420,7 @@ static bool check_configure(struct blx__agent_entry *entry, const struct blx__tr
 		blx__agent_check_end(entry);
 		entry->check = check;
 	}
-	if (service != NULL) {
-		blx__free(service->extra);
-		blx__free(service);
-	}
+	blx__agent_record_destroy(service);
 	return check != NULL;
 }
 

@@ -18,6 +18,7 @@
 #include "core/base/time.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/names.h"
+#include "workload/host/run/agent_record.h"
 #include "workload/host/run/data_dirs.h"
 
 #include <stdio.h>
@@ -156,8 +157,7 @@ static struct blx__agent_copy *copy_of(const struct move *move, enum blx__data_v
 	if (copy != NULL) {
 		call(copy, move, service, verb);
 	}
-	blx__free(service->extra);
-	blx__free(service);
+	blx__agent_record_destroy(service);
 	return copy;
 }
 

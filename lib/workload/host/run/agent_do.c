@@ -9,6 +9,7 @@
 #include "core/base/time.h"
 #include "workload/host/run/agent_data.h"
 #include "workload/host/run/agent_files.h"
+#include "workload/host/run/agent_record.h"
 #include "workload/host/run/agent_user.h"
 #include "workload/host/run/agent_evidence.h"
 #include "workload/host/run/agent_programs.h"
@@ -45,11 +46,8 @@
 
 static void call_free(struct blx__agent_call *call)
 {
-	if (call->service != NULL) {
-		blx__free(call->service->extra);
-		blx__free(call->service);
-		call->service = NULL;
-	}
+	blx__agent_record_destroy(call->service);
+	call->service = NULL;
 	blx__free((void *)call->argv);
 	call->argv = NULL;
 	blx__free(call->inputs);
@@ -300,8 +298,7 @@ static struct blx__service *read_for_report(
 	if (blx__key_child(record->what, record->dir, entry->service, &key, NULL) != 0 ||
 		blx__added_keep(
 			record, blx__tree_get(tree, key.bytes, key.len), version, service) != 0) {
-		blx__free(service->extra);
-		blx__free(service);
+		blx__agent_record_destroy(service);
 		return NULL;
 	}
 	return service;
@@ -332,8 +329,7 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	}
 	before = blx__memdup(service, sizeof *service);
 	if (before == NULL) {
-		blx__free(service->extra);
-		blx__free(service);
+		blx__agent_record_destroy(service);
 		return;
 	}
 	if (step->has_left) {
@@ -376,8 +372,7 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 			NULL);
 	}
 	blx__txn_finish(&txn);
-	blx__free(service->extra);
-	blx__free(service);
+	blx__agent_record_destroy(service);
 }
 
 static void report_end(struct blx__agent_entry *entry, int code)
@@ -472,10 +467,7 @@ static void observe_program(
 		blx__agent_delivery_has_former(entry) ? blx__agent_read(entry, tree) : NULL;
 
 	blx__agent_delivery_observe(entry, service, view);
-	if (service != NULL) {
-		blx__free(service->extra);
-		blx__free(service);
-	}
+	blx__agent_record_destroy(service);
 }
 
 /* The unit's manager does not run, so no status will come. Unless the host's list forbids the unit,

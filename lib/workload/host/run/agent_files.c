@@ -13,6 +13,7 @@
 #include "workload/host/decide/reload.h"
 #include "workload/host/run/agent_inputs.h"
 #include "workload/host/run/agent_ranges.h"
+#include "workload/host/run/agent_record.h"
 #include "workload/host/run/agent_sources.h"
 
 #include <stdio.h>
@@ -435,7 +436,7 @@ static void update_begin(struct blx__agent_entry *entry, const struct blx__tree 
 		error.code = rv;
 		conclude(entry, &error);
 	}
-	service_free(service);
+	blx__agent_record_destroy(service);
 }
 
 /* ---- a poll --------------------------------------------------------------------- */

@@ -11,6 +11,7 @@
 #include "workload/host/decide/start_order.h"
 #include "store/kv/path.h"
 #include "store/record/service/start_order.h"
+#include "workload/host/run/agent_record.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -78,8 +79,7 @@ static bool read_names(struct blx__agent_entry *entry, const struct blx__tree *t
 		entry->after->revision = entry->revision;
 		entry->after->count = service->after_count;
 		memcpy(entry->after->names, service->after, sizeof entry->after->names);
-		blx__free(service->extra);
-		blx__free(service);
+		blx__agent_record_destroy(service);
 	}
 	return entry->after->revision == entry->revision;
 }

@@ -58,3 +58,11 @@ struct blx__service *blx__agent_read(
 	return item != NULL && item->mod_revision == entry->revision ? blx__agent_decode(item, tree)
 								     : NULL;
 }
+
+void blx__agent_record_destroy(struct blx__service *service)
+{
+	if (service != NULL) {
+		blx__free(service->extra);
+		blx__free(service);
+	}
+}

@@ -17,7 +17,10 @@ const struct blx__item *blx__agent_item(
 int blx__agent_decode_into(
 	const struct blx__item *item, uint32_t version, struct blx__service *service);
 
-/* The caller frees the record and its extra. NULL: it is invalid, or out of memory. */
+/* NULL: the record is invalid, or out of memory. */
 struct blx__service *blx__agent_decode(const struct blx__item *item, const struct blx__tree *tree);
+
+/* Frees a record of blx__agent_decode() or blx__agent_read(), with its extra. It may be NULL. */
+void blx__agent_record_destroy(struct blx__service *service);
 
 #endif

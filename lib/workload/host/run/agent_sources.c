@@ -4,6 +4,7 @@
 #include "store/record/input/delivery_parts.h"
 #include "store/record/service/definition.h"
 #include "workload/host/run/agent_inputs.h"
+#include "workload/host/run/agent_record.h"
 #include "workload/host/run/saved_sources.h"
 
 void blx__agent_sources_move(struct sources *to, struct sources *from)
@@ -117,7 +118,7 @@ void blx__agent_sources_recall(
 	if (service != NULL) {
 		(void)blx__agent_sources_read(&files->running, entry, tree, service);
 		blx__agent_sources_save(entry);
-		service_free(service);
+		blx__agent_record_destroy(service);
 	}
 }
 
@@ -136,6 +137,6 @@ void blx__agent_sources_reseal(struct blx__agent_entry *entry, const struct blx_
 			running->stamp = blx__agent_inputs_stamp(entry);
 			blx__agent_sources_save(entry);
 		}
-		service_free(service);
+		blx__agent_record_destroy(service);
 	}
 }

@@ -46,12 +46,6 @@ struct blx__agent_files {
 	struct failure recorded;
 };
 
-static inline void service_free(struct blx__service *service)
-{
-	blx__free(service->extra);
-	blx__free(service);
-}
-
 void blx__agent_sources_move(struct sources *to, struct sources *from);
 
 /* Returns whether the record has the definition that the unit runs with. */

@@ -5,6 +5,7 @@
 #include "store/kv/path.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/service/start_order.h"
+#include "workload/host/run/agent_record.h"
 #include "workload/host/run/shutdown_delay.h"
 #include "workload/host/run/stop_plans.h"
 
@@ -72,8 +73,7 @@ static void take_template(struct blx__agent_entry *entry, const struct blx__tree
 	service = stop->template_ms == 0 ? blx__agent_read(entry, tree) : NULL;
 	if (service != NULL) {
 		stop->template_ms = blx__deployment_stop_ms(service, tree);
-		blx__free(service->extra);
-		blx__free(service);
+		blx__agent_record_destroy(service);
 	}
 	if (stop->template_ms > entry->wish.raised_stop_ms) {
 		entry->wish.raised_stop_ms = stop->template_ms;

@@ -9,6 +9,7 @@
 #include "store/record/service/driver_name.h"
 #include "store/record/table/names.h"
 #include "store/record/table/words.h"
+#include "workload/host/run/agent_record.h"
 #include "workload/host/run/agent_user.h"
 
 #include <stdio.h>
@@ -302,8 +303,7 @@ static void watch_next(struct blx__agent_entry *entry, const struct blx__tree *t
 	service = blx__agent_read(entry, tree);
 	if (service != NULL) {
 		blx__agent_watch_unit(entry, service);
-		blx__free(service->extra);
-		blx__free(service);
+		blx__agent_record_destroy(service);
 	}
 }
 

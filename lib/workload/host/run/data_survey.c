@@ -8,6 +8,7 @@
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
+#include "workload/host/run/agent_record.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -183,8 +184,7 @@ static int ask_record(const struct blx__agent_entry *entry, const struct blx__tr
 
 	if (service != NULL) {
 		rv = blx__data_allows(service, entry->agent->node, ret_why) ? 0 : BLX_ENOPLACE;
-		blx__free(service->extra);
-		blx__free(service);
+		blx__agent_record_destroy(service);
 	}
 	return rv;
 }
