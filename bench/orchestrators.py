@@ -20,6 +20,7 @@ from witness import HOSTS, enter, read
 
 NOMAD = pathlib.Path(os.environ.get("BLX_BENCH_NOMAD", f"{BENCH}/../build-tools/nomad")).resolve()
 SINGLE_PORT = 8000
+PATIENCE_S = 300
 Endpoint = tuple[str, int]
 
 
@@ -71,7 +72,7 @@ class Site(abc.ABC):
         done = subprocess.run(
             ["nsenter", "-t", self.init_pid(host), "--mount", "--pid", "--ipc", "--uts", "--net", "--cgroup", *words],
             env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "CHECKPOINT_DISABLE": "1"},
-            input=text, capture_output=True, text=True, check=False)
+            input=text, capture_output=True, text=True, check=False, timeout=PATIENCE_S + 10)
         if done.returncode != 0:
             raise Fault(f"{' '.join(words)}: {done.stderr.strip()[-400:] or done.stdout.strip()[-400:]}")
         return done.stdout
@@ -79,7 +80,7 @@ class Site(abc.ABC):
     def command(self, *words: str, text: str = "") -> str:
         return self.on_host(self.via, self.program, *words, text=text)
 
-    def wait(self, fact: Callable[[], object], what: str, seconds: float = 300) -> None:
+    def wait(self, fact: Callable[[], object], what: str, seconds: float = PATIENCE_S) -> None:
         if not soon(fact, seconds):
             raise Fault(f"{self.product}: not within {seconds:.0f} s: {what}")
 
@@ -198,7 +199,7 @@ class BlixardSite(Site):
         self.apply({app.name: fields})
 
     def await_rollout(self, app: App) -> None:
-        self.command("deploy", "wait", app.name, "--timeout", "600s")
+        self.command("deploy", "wait", app.name, "--timeout", "300s")
 
     def start_many(self, count: int) -> None:
         self.many = tuple(f"many{i}" for i in range(count))
@@ -228,8 +229,8 @@ class BlixardSite(Site):
 class NomadSite(Site):
     product, program = "nomad", "/opt/nomad/nomad"
 
-    def api(self, path: str) -> Any:
-        body = http_get((f"10.79.0.{self.via}", 4646), f"/v1/{path}?stale=true")
+    def api(self, path: str, may_be_stale: bool = True) -> Any:
+        body = http_get((f"10.79.0.{self.via}", 4646), f"/v1/{path}{'?stale=true' * may_be_stale}")
         return json.loads(body) if body else None
 
     def is_whole(self) -> bool:
@@ -262,7 +263,9 @@ class NomadSite(Site):
             group.update(RestartPolicy={"Delay": second, "Attempts": 10}, Migrate={"MinHealthyTime": second})
             group["Update"]["MinHealthyTime"] = second
             if not app.copies:
-                group["Disconnect"] = {"StopOnClientAfter": 2 * second}
+                # Heartbeats come up to twice min_heartbeat_ttl apart. A client that waits no longer than
+                # that stops the service of a healthy host.
+                group["Disconnect"] = {"StopOnClientAfter": 3 * second}
         else:
             group["Services"] = [service]
         return {"Job": {"ID": app.name, "Name": app.name, "TaskGroups": [group]}}
@@ -275,12 +278,17 @@ class NomadSite(Site):
         self.submit(App(name))
 
     def await_rollout(self, app: App) -> None:
+        """Only the leader knows the job's version: a follower may still have the last one, and its success."""
+        job: dict[str, Any] = {}
+
         def is_done() -> bool:
-            job, deployment = self.api(f"job/{app.name}"), self.api(f"job/{app.name}/deployment")
+            if not job:
+                job.update(self.api(f"job/{app.name}", may_be_stale=False) or {})
+            deployment = self.api(f"job/{app.name}/deployment")
             return bool(job and deployment and (deployment["JobVersion"], deployment["Status"]) == (
                 job["Version"], "successful"))
 
-        self.wait(is_done, f"the rollout of {app.name}", 600)
+        self.wait(is_done, f"the rollout of {app.name}")
 
     def start_many(self, count: int) -> None:
         self.submit(App("many", count))

@@ -129,10 +129,11 @@ SECTIONS = {
         "The hosts are those [above](#beside-nomad), and all four sites run at once, but for their rollouts. A client "
         "asks discovery four times a second, sends up to 25 requests a second, and repeats none. A rollout replaces a "
         "third of the copies at a time. The faults hit the host of a single service, and a repair ends an outage "
-        "after 60 s. The client still reaches a host that a partition cuts off. Each event happens once.\n\n"
+        "after 60 s. The client still reaches a host that a partition cuts off. Each event is measured once. If Nomad "
+        "does not complete an event, it repeats that event on new hosts, and the last row counts this.\n\n"
         "- Tuned libblixard has `failover.time 3s`.\n"
         "- Tuned Nomad has 1 s for the heartbeat, its grace, the restart and the shutdown delay, 3 s for the heartbeat "
-        "after an election, and `stop_on_client_after` 2 s for the single service.\n"
+        "after an election, and `stop_on_client_after` 3 s for the single service.\n"
         "- Both then check every second, and count a copy as healthy after 1 s."),
     "site": Section(
         "A small site", "scripts/demo-site BUILD rollout drain reboot crash hang migration power disk link",

@@ -5,6 +5,7 @@ import concurrent.futures
 import contextlib
 import itertools
 import os
+import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -21,7 +22,9 @@ CONTESTANTS = {"blixard": (BlixardSite, False), "Nomad": (NomadSite, False),
                "blixard, tuned": (BlixardSite, True), "Nomad, tuned": (NomadSite, True)}
 LIMIT_S = 60  # an outage that lasts so long is ended by the repair
 PARTITION_S = 45
+REPEATS = 2  # of failed events, for each of Nomad's columns
 Figure = tuple[str, str, float]  # what, unit, value
+Event = Callable[[Site, int], Iterator[Figure]]
 BUSY = threading.Lock()  # one site at a time does what keeps the CPUs busy
 
 
@@ -55,7 +58,7 @@ def client(hosts: Site, name: str) -> Iterator[list[Request]]:
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
         futures = [pool.submit(discover), pool.submit(send)]
         try:
-            hosts.wait(lambda: requests and requests[-1].answer, f"{name} answers the client")
+            hosts.wait(lambda: requests and requests[-1].answer, f"{name} answers the client", LIMIT_S)
             yield requests
         finally:
             is_over.set()
@@ -87,6 +90,7 @@ def victim(hosts: Site, leads: bool = False) -> int:
     """Makes the host of the single service the leader or a follower. An election may move the service."""
     for _ in range(8):
         if not soon(lambda: is_whole(hosts), 40):
+            print(f"bench: {hosts.product}: not whole; the single service answers at {[*singles()]}", file=sys.stderr)
             hosts.revive("single")
             continue
         host, = singles()
@@ -123,7 +127,7 @@ def rollout(hosts: Site, copies: int) -> Iterator[Figure]:
         if len(hosts.answering(app.name, "2")) != copies:
             raise Fault(f"{hosts.product}: the rollout has left other copies than those of its version")
         hosts.stop(app.name)
-        hosts.wait(lambda: hosts.processes() == 1, "the copies have ended")
+        hosts.wait(lambda: hosts.processes() == len(singles()), "the copies have ended", LIMIT_S)
     yield from ((what, "s", wall_s), (what, "s of CPU", cpu_s), (what, "% of requests fail", failed_percent(requests)))
 
 
@@ -187,7 +191,7 @@ def power(hosts: Site, _: int) -> Iterator[Figure]:
         hosts.ask(f"power_on {host}")
 
 
-EVENTS = (rollout, kill, daemon, drain, partition, power)
+EVENTS: tuple[Event, ...] = (rollout, kill, daemon, drain, partition, power)
 
 
 def chosen(variable: str, names: list[str]) -> list[str]:
@@ -197,16 +201,32 @@ def chosen(variable: str, names: list[str]) -> list[str]:
     return wanted
 
 
-def compete(bench: Bench, title: str, events: list[str]) -> Iterator[Figure]:
+def suffer(bench: Bench, title: str, pending: list[Event]) -> Iterator[Figure]:
+    """On new hosts. Removes each event from pending when it has all its figures."""
     kind, is_tuned = CONTESTANTS[title]
     with contextlib.ExitStack() as stack:
         with BUSY:
             hosts = stack.enter_context(site(kind, bench.build, is_tuned))
         hosts.up()
         hosts.start(App("single"))
-        for event in EVENTS:
-            if event.__name__ in events:
-                yield from event(hosts, min(bench.services, 30))
+        while pending:
+            yield from [*pending[0](hosts, min(bench.services, 30))]
+            del pending[0]
+
+
+def compete(bench: Bench, title: str, events: list[str]) -> Iterator[Figure]:
+    """A failed event is a bug if it is ours. Nomad may repeat it, since the fault may be how the bench drives it."""
+    pending = [event for event in EVENTS if event.__name__ in events]
+    repeats = 0
+    while pending:
+        try:
+            yield from suffer(bench, title, pending)
+        except Exception as fault:
+            if CONTESTANTS[title][0] is BlixardSite or repeats == REPEATS or not pending:
+                raise
+            repeats += 1
+            print(f"bench: {title}: {pending[0].__name__} is repeated on new hosts after {fault!r}", file=sys.stderr)
+    yield "failed events", "repeated on new hosts", repeats
 
 
 def run(bench: Bench) -> None:
