@@ -2,12 +2,13 @@
 # shellcheck shell=bash source-path=SCRIPTDIR disable=SC2154 # dir is of lib.sh
 # Three hosts of hosts.sh, n1 to n3, that have the package and no member. A fourth namespace is the
 # rest of the world: it has clients, and a DNS server that knows outside.example. To be read after
-# lib.sh, with BLX_LIVE_DIR=/tmp.
+# lib.sh, with BLX_LIVE_DIR=/tmp. A higher outside_number leaves namespaces for further hosts.
 . "$(dirname "${BASH_SOURCE[0]}")/hosts.sh"
-outside_ip=10.79.0.4
+outside_number=${outside_number:-4}
+outside_ip=10.79.0.$outside_number
 unset SUDO_USER http_proxy all_proxy ALL_PROXY # commands on the hosts inherit the environment
 
-outside() { ip netns exec "${net}4" "$@"; }
+outside() { ip netns exec "$net$outside_number" "$@"; }
 resolves() { [ "$(host_in "$1" getent ahostsv4 "$2" | awk '{ print $1 }' | sort -u | xargs)" = "$3" ]; }
 resolves_outside() { resolves "$1" outside.example 192.0.2.7; }
 has_voters() { # I COUNT
@@ -45,22 +46,24 @@ fresh_boot() { # I
 	host_in "$1" hostname "n$1"
 }
 
+fresh_install() { # I
+	until_true 120 host_has_booted "$1"
+	host_install "$1"
+	until_true 60 resolves_outside "$1"
+}
+
 fresh_up() {
 	local i
 	: "${BLIXARD_HELPER:?the path of blixard-helper}"
 	trap hosts_down EXIT
 	[ "$(id -u)" = 0 ] || cannot "hosts in namespaces need root"
-	net_up 4 || cannot "no network namespaces can be made"
-	ip netns exec "${net}4" "$rig/../debian/outside_dns.py" $outside_ip &
+	net_up "$outside_number" || cannot "no network namespaces can be made"
+	ip netns exec "$net$outside_number" "$rig/../debian/outside_dns.py" "$outside_ip" &
 	pids+=($!)
 	touch "$dir/units.list"
 	for i in 1 2 3; do
 		fresh_disk "$i"
 		fresh_boot "$i"
 	done
-	for i in 1 2 3; do
-		until_true 120 host_has_booted "$i"
-		host_in "$i" sh -ec 'systemd-sysusers 2>/dev/null; systemd-tmpfiles --create blixard.conf'
-		until_true 60 resolves_outside "$i"
-	done
+	for i in 1 2 3; do fresh_install "$i"; done
 }
