@@ -8,6 +8,7 @@
 #include "workload/leader/decide/scene/scene_index.h"
 #include "store/kv/path.h"
 #include "store/record/deployment/copy.h"
+#include "store/record/deployment/revert.h"
 #include "store/record/table/defined.h"
 #include "store/record/input/inputs.h"
 #include "store/record/input/secret.h"
@@ -161,8 +162,9 @@ static void note_figures(const struct blx__copies *copies)
 
 	copies->entry->wanted = target != NULL ? wanted : 0;
 	copies->entry->is_waiting = copies->waits_for != BLX__WAITS_FOR_NOTHING;
-	copies->entry->has_failed = target != NULL && (target->state == BLX__VERSION_FAILED ||
-							      target->cause == BLX__CAUSE_REVERT);
+	copies->entry->has_failed =
+		target != NULL && (target->state == BLX__VERSION_FAILED ||
+					  blx__revert_failed_version(record) != NULL);
 }
 
 /* The deadline restarts with another version or deadline, a promotion, a pause, a stop, and a try
