@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* deploy ls, status and history. */
 #include "cli.h"
+#include "deploy/verdict.h"
 #include "quote.h"
 
 /* Of the column CHANGED, without the count of what does not fit. */
@@ -77,9 +78,9 @@ static const char *address_of(const struct ctx *ctx, const json_t *address)
 
 static void print_status(const struct ctx *ctx, const json_t *status)
 {
-	static const struct status_column fields[] = {{"version", "{version:f0}"},
-		{"copies", "{definition.copies}", .if_empty = "-"}, {"ready", "{ready:f0}"},
-		{"verdict", "{verdict}"}, {"cause", "{cause}"}, {"waiting", "{detail}"},
+	static const struct status_column figures[] = {{"version", "{version:f0}"},
+		{"copies", "{definition.copies}", .if_empty = "-"}, {"ready", "{ready:f0}"}, {0}};
+	static const struct status_column causes[] = {{"cause", "{cause}"}, {"waiting", "{detail}"},
 		{"last failure", "{failure}"}, {"outdated inputs", "{outdated_inputs:list}"},
 		{"missing inputs", "{missing_inputs:list}"},
 		{"inputs not kept", "{unkept_inputs:list}"}, {0}};
@@ -89,7 +90,9 @@ static void print_status(const struct ctx *ctx, const json_t *status)
 	struct out_table table = {.columns = 2};
 
 	out_table_add_field(&table, "rollout", rollout_of(status));
-	out_table_add_fields(&table, status, fields);
+	out_table_add_fields(&table, status, figures);
+	out_table_add_field(&table, "verdict", deployment_verdict(status));
+	out_table_add_fields(&table, status, causes);
 	if (status_has(status, "address")) {
 		out_table_add_field(
 			&table, "address", address_of(ctx, json_object_get(status, "address")));

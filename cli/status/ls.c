@@ -2,6 +2,7 @@
 /* ls: one row for each service, deployment, job and VM. The records that the cluster derives from
  * these, such as the copies of a deployment, have no rows of their own. */
 #include "cli.h"
+#include "deploy/verdict.h"
 
 /* A row of the table names this many nodes. */
 #define NODES_SHOWN 4
@@ -129,10 +130,8 @@ static void add_deployment(struct overview *overview, const json_t *status)
 	const struct ctx *ctx = overview->ctx;
 	const char *verdict = status_text(status, "verdict");
 	json_int_t wanted = copies_wanted(status);
-	bool is_degraded = wanted > 0 && status_is(status, "verdict", "Ready") &&
-			   status_has_text(status, "cause");
 	json_t *row = add_row(overview, KIND_DEPLOYMENT, status_text(status, "name"),
-		is_degraded ? "Degraded" : state_of(verdict),
+		state_of(deployment_verdict(status)),
 		with_unconfirmed_stops(ctx, status, deployment_note(ctx, status)));
 
 	add_fields(ctx, row,

@@ -157,6 +157,7 @@ shared Unconfirmed yes node_unconfirmed its node n3 is Degraded"
 expect_soon 6 "its node n3 is Degraded" host_on 1 svc start shared --wait --timeout 1s
 expect_soon 6 "waits for exclusive, which is not ready" host_on 1 svc start late --wait --timeout 1s
 expect 1 Degraded b deploy status app
+grep -qE '^verdict +Degraded' <<<"$(b status app)" || fail "the status says Ready beside Degraded"
 prints ls b ls -o json
 jq -e '[.items[] | select(.name | test("^(app|exclusive|good|stays)")) | "\(.name) \(.state) \(.ready)/\(.wanted)"] ==
 	["exclusive Down 0/1", "good Ready 1/1", "stays Unconfirmed 0/1", "app Degraded 2/3"]' <<<"$printed"
