@@ -48,6 +48,7 @@ void blx__agent_list_follow(struct blx__agent *agent)
 	}
 	if (agent->report.list_generation != 0) {
 		blx__agent_foreach_awake (entry, agent) {
+			entry->refused_ns = 0; /* a refusal by the former list need not stand */
 			blx__agent_notify(entry, BLX__ON_CAUSE_GONE);
 			renew_refusal(entry);
 		}

@@ -19,7 +19,7 @@
 
 #define UNUSED_NS (3 * BLX__NS_PER_S)
 
-/* A refused watch tells of no change, so its result counts only for this long. */
+/* A refused watch tells of no change, so its result counts only for this long, and for one list. */
 #define REFUSED_NS (BLX__NS_PER_S / 2)
 
 /* Bounds what clients can make this host watch. */
@@ -35,6 +35,7 @@ struct probe {
 	bool is_lost;  /* by its last status */
 	int load;
 	blx_error refused;
+	uint64_t list_generation; /* when the watch began */
 	uint64_t begun_ns;
 	uint64_t used_ns;
 };
@@ -92,6 +93,17 @@ static void on_refused(struct blx__unit_watch *watch, const blx_error *error)
 	probe_notify(probe);
 }
 
+/* 0: not known. */
+static uint64_t list_generation_of(const struct blx__agent *agent)
+{
+	struct blx__units *units = agent->units;
+	struct blx__list_rules rules;
+
+	return units->ops->list_rules != NULL && units->ops->list_rules(units, &rules) == 0
+		       ? rules.generation
+		       : 0;
+}
+
 static struct probe *probe_create(struct blx__agent *agent, const struct blx__preflight_run *run)
 {
 	struct probe *probe = blx__calloc(1, sizeof *probe);
@@ -101,6 +113,7 @@ static struct probe *probe_create(struct blx__agent *agent, const struct blx__pr
 	}
 	probe->agent = agent;
 	memcpy(&probe->run, run, sizeof *run);
+	probe->list_generation = list_generation_of(agent);
 	probe->begun_ns = agent->ops->mono_ns(agent->data);
 	probe->watch = (struct blx__unit_watch){.manager = probe->run.manager,
 		.unit = probe->run.unit,
@@ -208,7 +221,9 @@ static struct probe *probe_get(
 		if (memcmp(&probe->run, run, sizeof *run) != 0) {
 			continue;
 		}
-		if (probe->refused.code == 0 || now_ns < probe->begun_ns + REFUSED_NS) {
+		if (probe->refused.code == 0 ||
+			(now_ns < probe->begun_ns + REFUSED_NS &&
+				probe->list_generation == list_generation_of(agent))) {
 			return probe;
 		}
 		probe_destroy(probe);
