@@ -200,6 +200,15 @@ static void print_programs(const struct ctx *ctx, const json_t *plan)
 	}
 }
 
+static void print_notes_from(const struct ctx *ctx, const json_t *plan, size_t first)
+{
+	const json_t *notes = json_object_get(plan, "notes");
+
+	for (size_t i = first; i < json_array_size(notes); i++) {
+		hint(ctx, "note: %s", json_string_value(json_array_get(notes, i)));
+	}
+}
+
 /* A wait reports the pending restarts itself. */
 static void print_notes(const struct ctx *ctx, const json_t *plan)
 {
@@ -209,9 +218,7 @@ static void print_notes(const struct ctx *ctx, const json_t *plan)
 		print_note(ctx, json_object_get(plan, "restart_pending"), "restart pending",
 			"the change applies from the next start, or with --restart");
 	}
-	FOREACH_ITEM (note, json_object_get(plan, "notes")) {
-		hint(ctx, "note: %s", json_string_value(note));
-	}
+	print_notes_from(ctx, plan, 0);
 	print_unlisted(ctx, plan);
 }
 
@@ -433,22 +440,23 @@ static int wait_print(struct ctx *ctx, blx_apply *apply, blx_error *error)
 	struct awaited awaited = {apply, ctx->json ? NULL : awaited_names(ctx, apply)};
 	struct wait wait = {await_all, .data = &awaited, .limit_ms = WAIT_MS, .judge = judge_first,
 		.ends_by_itself = true};
-	const json_t *not_ready;
+	const json_t *result = KEEP(ctx, json_loads(blx_apply_result(apply), 0, NULL));
+	size_t noted = status_count(result, "notes");
 	size_t quoted = 0;
 
 	(void)wait_run(ctx, &wait, error);
 	if (ctx->json) {
 		return plan_print(ctx, apply, error);
 	}
-	not_ready = json_object_get(
-		KEEP(ctx, json_loads(blx_apply_result(apply), 0, NULL)), "not_ready");
-	FOREACH_ITEM (entry, not_ready) {
+	result = KEEP(ctx, json_loads(blx_apply_result(apply), 0, NULL));
+	FOREACH_ITEM (entry, json_object_get(result, "not_ready")) {
 		hint(ctx, "%s %s is not ready: %s", status_text(entry, "kind"),
 			status_text(entry, "name"), status_text(entry, "cause"));
 		if (quoted++ < QUOTED_MAX) {
 			quote_failure(ctx, status_text(entry, "name"));
 		}
 	}
+	print_notes_from(ctx, result, noted);
 	if (error->code == BLX_EFAILED) {
 		hint(ctx, "blixard: apply: the files are applied, but not all is ready");
 		return EXIT_FAILED;

@@ -5,6 +5,7 @@
 #include "core/base/error.h"
 #include "ops/apply/readiness.h"
 #include "ops/apply/run.h"
+#include "ops/apply/wait_reverts.h"
 #include "ops/base/json.h"
 #include "ops/base/timeout.h"
 
@@ -225,6 +226,9 @@ int blx__apply_wait(blx_client *client, const struct desired *desired, const jso
 	} else if (!has_ended) {
 		rv = blx__error_set(error, rv, "wait: %.480s", why.message);
 	} else if (json_array_size(not_ready) > 0) {
+		if (desired != NULL) {
+			blx__wait_note_reverts(client, desired, result);
+		}
 		rv = say_not_ready(not_ready, rv == 0 ? BLX_EFAILED : rv, error);
 	}
 	json_decref(not_ready);

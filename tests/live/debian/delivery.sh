@@ -22,7 +22,7 @@ runs() { # I VERSION: the copy on that host has the directory of that version, a
 }
 doctor_says() { { host_on 1 doctor || true; } | grep -q "$1"; }
 
-printf '%s\n' {unit,program}\ {'app.*',one}.service >"$dir/units.list"
+printf '%s\n' {unit,program}\ {'app.*',one,report}.service >"$dir/units.list"
 cat >"$dir/site.yaml" <<-YAML
 	services:
 	  app:
@@ -31,6 +31,8 @@ cat >"$dir/site.yaml" <<-YAML
 	    command: [./bin/serve]
 	    failures_max: 1
 	    update: {healthy_for: 1s, shutdown_delay: 1ms}
+	jobs:
+	  report: {program: {path: app.tar.gz}, command: [./bin/serve], calendar: 2199-01-01}
 YAML
 
 # Host 3 joins later.
@@ -44,7 +46,7 @@ host_on 1 --timeout 60s cluster remove n3 >/dev/null
 release 1 'exec sleep infinity'
 until_true 60 apply --dry-run # the cluster version rises
 expect 0 "would send $dir/app.tar.gz" apply --dry-run
-expect 0 "the program of app is on n1, n2" apply --wait
+expect 0 "the program of app, report is on n1, n2" apply --wait
 for i in 1 2; do runs "$i" 1 || fail "host $i does not run version 1"; done
 apply -o json | jq -e '.changes == [] and (.programs[0].sent | not)' >/dev/null || fail "a second apply does something"
 
@@ -54,8 +56,9 @@ expect 0 "sent $dir/app.tar.gz" apply --wait
 for i in 1 2; do runs "$i" 2 || fail "host $i does not run version 2"; done
 
 release 3 'exit 1'
-expect 1 "revert" apply --wait
+expect 1 "job report: it keeps the new program, although app has returned" apply --wait
 for i in 1 2; do until_true 60 runs "$i" 2; done
+expect 0 "rollout Reverted" host_on 1 ls
 
 # The hosts find a command that its program lacks before any copy stops.
 pids() { for i in 1 2; do host_in "$i" systemctl show -P MainPID 'app.*.service' | grep -vx 0; done; }
@@ -82,12 +85,16 @@ one stop --wait >/dev/null
 one rm >/dev/null
 
 mv "$dir/good.tar.gz" "$dir/app.tar.gz"
+before=$(pids)
+expect 0 "was reverted" apply --wait
+[[ $(host_on 1 ls) != *Reverted* ]] || fail "the failure has outlasted the good version"
+[ "$(pids)" = "$before" ] || fail "the version that runs has replaced its copies"
 for i in 1 2; do
 	host_in "$i" sh -c 'mv /var/lib/blixard-programs /var/lib/lost && systemctl restart blixard.service'
 	host_ready "$i"
 done
 until_true 60 doctor_says "no node has the program of app"
-expect 0 "the program of app is on n1, n2" apply
+expect 0 "the program of app, report is on n1, n2" apply
 
 rm -r "$dir/h3/state/data"
 ip netns exec "${net}3" "$BLIXARD" cluster join --data-dir "$dir/h3/state/data" --address 10.79.0.3:7000 \
