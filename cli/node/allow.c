@@ -21,13 +21,18 @@ struct change {
 
 /* ---- the definitions ------------------------------------------------------------ */
 
+/* The lines depend on no content and no program, so the host need not have those. Each other
+ * error fails the check with another code, or else blx_apply_format(). */
 static void add_files(const struct ctx *ctx, blx_apply *apply)
 {
+	int rv;
+
 	for (size_t i = 0; i < ctx->args.words_count; i++) {
 		input_check(ctx, ctx->args.words[i]);
-		must_locally(ctx, blx_apply_add_path(apply, ctx->args.words[i], ctx->error));
+		(void)blx_apply_add_path(apply, ctx->args.words[i], NULL);
 	}
-	must_locally(ctx, blx_apply_check(apply, ctx->error));
+	rv = blx_apply_check(apply, ctx->error);
+	must_locally(ctx, rv == BLX_ENOENT ? 0 : rv);
 }
 
 static const char *read_services(struct ctx *ctx)
@@ -46,7 +51,7 @@ static const char *read_services(struct ctx *ctx)
 		ctx_connect(ctx);
 		must(ctx, blx_apply_add_cluster(apply, ctx->client, ctx_left_ms(ctx), ctx->error));
 	}
-	must(ctx, blx_apply_format(apply, BLX_APPLY_JSON, &text, ctx->error));
+	must_locally(ctx, blx_apply_format(apply, BLX_APPLY_JSON, &text, ctx->error));
 	document = KEEP(ctx, json_loads(text, 0, NULL));
 	must_have_memory(ctx, document != NULL, "read the definitions");
 	for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++) {

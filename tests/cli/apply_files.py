@@ -344,6 +344,33 @@ class Programs(Applying):
         self.assertIn("the program of app", self.blixard("apply", self.site / "site.yaml", code=1).err)
         self.assertEqual(self.json("svc", "ls"), {})
 
+    def test_node_allow_needs_neither_the_program_nor_the_contents(self):
+        site = self.site / "site.yaml"
+        text = """\
+            files: {conf: {path: app.conf}}
+            services:
+              app: {copies: 2, program: {path: app.tar}, command: [./serve], files: {conf: "/:files/conf"}}
+            """
+
+        def allow(*more, code=0):
+            return self.blixard("node", "allow", "--dry-run", "--allow-units", self.site / "list", site, *more,
+                                code=code)
+
+        site.write_text(text)
+        without = allow().out
+        self.assertIn("+ program app.", without)
+        for words in ("--check",), ():
+            self.assertIn("app.tar", self.blixard("apply", site, *words, code=4).err)
+        self.assertIn("other.yaml", allow(self.site / "other.yaml", code=4).err)
+        for more, cause in ("{comand: [/bin/x]}", "comand"), ("{program: app.tar}", "needs a command"):
+            site.write_text(f"{text}  web: {more}")
+            self.assertIn(cause, allow(code=2).err)
+
+        site.write_text(text)
+        self.archive("app.tar", serve=0o755)
+        (self.site / "app.conf").write_text("x")
+        self.assertEqual(allow().out, without)
+
     def test_mistakes_are_named(self):
         (self.site / "serve").write_text("x")
         path, known = str(self.site / "serve"), {"sha256": self.SUM}

@@ -187,8 +187,12 @@ int blx_apply_format(blx_apply *apply, int format, const char **ret_text, blx_er
 		return blx__error_set(error, BLX_EINVAL,
 			"apply: needs apply, an enum blx_apply_syntax, and ret_text");
 	}
-	if (apply->desired.problems.errors > 0) {
-		return blx__problems_error(&apply->desired.problems, error);
+	if (blx__desired_is_partial(&apply->desired)) {
+		const blx_error *fatal = &apply->desired.problems.first_fatal;
+
+		return fatal->code != 0 ? blx__error_set_write(error, fatal->code,
+						  BLX_OUTCOME_NOT_APPLIED, "%s", fatal->message)
+					: blx__problems_error(&apply->desired.problems, error);
 	}
 	free(apply->text);
 	apply->text = NULL;
@@ -311,6 +315,10 @@ int blx_apply_check(blx_apply *apply, blx_error *error)
 	apply_forget_run(apply);
 	opts.dry_run = 1;
 	rv = apply_perform(NULL, apply, &opts, error);
+	/* So a caller that needs no contents and no programs can ignore BLX_ENOENT. */
+	if (rv != 0 && !blx__desired_is_partial(&apply->desired)) {
+		return rv;
+	}
 	return apply->desired.problems.errors > 0
 		       ? blx__problems_error(&apply->desired.problems, error)
 		       : rv;

@@ -205,13 +205,14 @@ static json_t *record_read(struct reading *reading, const struct section *parent
 	struct section copies = {parent->name, "deployment", NULL, parent->record};
 	const struct section *section = has_copies ? &copies : parent;
 	json_t *shape = blx__desired_shape(reading->desired, parent);
+	const char *absent = NULL;
 	char *text = NULL;
 	json_t *entry;
 
 	value = blx__on_expand(&reading->syntax, section, (const struct node *[]){key, value});
 	if (value != NULL) {
 		value = blx__program_expand(reading->desired, &reading->syntax, reading->base,
-			section, (const struct node *[]){key, value});
+			section, (const struct node *[]){key, value}, &absent);
 	}
 	if (value == NULL) {
 		return NULL;
@@ -223,7 +224,7 @@ static json_t *record_read(struct reading *reading, const struct section *parent
 	if (text != NULL) {
 		blx__slips_warn(&reading->syntax, section, shape, key, value);
 	}
-	entry = json_pack("{s:s}", "value", text);
+	entry = json_pack("{s:s, s:s*}", "value", text, "absent", absent);
 	free(text);
 	if (entry == NULL) {
 		(void)blx__problems_no_memory(reading->syntax.problems);
@@ -265,6 +266,7 @@ static void entry_add(struct reading *reading, const struct section *section,
 				entry) != 0)) {
 		(void)blx__problems_no_memory(reading->syntax.problems);
 	}
+	reading->desired->absent += json_object_get(entry, "absent") != NULL;
 	json_decref(entry);
 }
 

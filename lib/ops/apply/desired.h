@@ -48,16 +48,24 @@ struct desired {
 	 * For each section, {NAME: ENTRY}; NULL: no file has the section. An entry has "file",
 	 * "line" and "value": a definition as JSON text, the text of a setting, or null, which
 	 * unsets it. A setting also has "typed", and "fault" if that text is invalid. A file
-	 * has "content" in place of "value".
+	 * has "content" in place of "value". "absent" is the path of a content or a program
+	 * that does not exist; the entry then has a stand-in for it.
 	 */
 	json_t *entries[SECTIONS];
 	json_t *shapes[SECTIONS]; /* of blx__shape_create(), once needed */
 	json_t *left_out;         /* what the cluster has and no entry can express; NULL: nothing */
 	json_t *packages; /* by the path of a program: its "sha256" and "bytes"; may be NULL */
 	struct problems problems;
+	size_t absent; /* entries with that key; each is one of the errors */
 	/* The faults of the settings. They are errors unless the cluster has these very values. */
 	struct problems faults;
 };
+
+/* Returns whether an error has kept a part of the files out of the entries. */
+static inline bool blx__desired_is_partial(const struct desired *desired)
+{
+	return desired->problems.errors > desired->absent;
+}
 
 /* Adds the documents of a file. name may be NULL. base is as for blx__files_read(). Errors are only
  * reported, in desired->problems. */

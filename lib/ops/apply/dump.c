@@ -298,6 +298,7 @@ static json_t *entry_shown(struct desired *desired, const struct section *sectio
 {
 	const json_t *entry = json_object_get(blx__desired_section(desired, section), name);
 	json_t *typed = json_object_get(entry, "typed");
+	json_t *absent = json_object_get(entry, "absent");
 	json_t *shape;
 	json_t *fields;
 	json_t *shown;
@@ -321,6 +322,11 @@ static json_t *entry_shown(struct desired *desired, const struct section *sectio
 			? fields_shown(shape, fields)
 			: NULL;
 	json_decref(fields);
+	if (absent != NULL &&
+		json_object_set_new(shown, "program", json_pack("{s:O}", "path", absent)) != 0) {
+		json_decref(shown);
+		return NULL;
+	}
 	return shown;
 }
 

@@ -104,6 +104,7 @@ struct reading {
 	struct syntax *syntax;
 	const char *name;
 	size_t line;
+	const char *absent; /* the path as it is typed, if there is no such file */
 };
 
 static json_t *refuse(const struct reading *reading, int code, const char *what, const char *why)
@@ -167,12 +168,13 @@ static json_t *content_of_fd(const struct reading *reading, const char *path, in
 
 /* The bytes stay as they are, also line ends and a byte order mark. Without O_NONBLOCK, the open of
  * a FIFO would wait for a writer. */
-static json_t *content_of_path(const struct reading *reading, const char *path)
+static json_t *content_of_path(struct reading *reading, const char *path, const char *typed)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
 	json_t *content;
 
 	if (fd < 0) {
+		reading->absent = errno == ENOENT ? typed : NULL;
 		return refuse(reading, blx__code_of_errno(errno), path, strerror(errno));
 	}
 	content = content_of_fd(reading, path, fd);
@@ -225,7 +227,7 @@ char *blx__file_source(const char *base, const struct node *entry)
 
 /* A program that gets a text from others must not hand its own files to the cluster. */
 static json_t *content_of_source(
-	const struct reading *reading, const char *base, const struct node *entry)
+	struct reading *reading, const char *base, const struct node *entry)
 {
 	const char *path = entry->items[1]->text;
 	json_t *content;
@@ -240,7 +242,7 @@ static json_t *content_of_source(
 			"must name a file; for standard input, use \"blixard kv put\"");
 	}
 	source = blx__file_source(base, entry);
-	content = source != NULL ? content_of_path(reading, source)
+	content = source != NULL ? content_of_path(reading, source, path)
 				 : refuse(reading, BLX_ENOMEM, "", "out of memory");
 	free(source);
 	return content;
@@ -303,7 +305,7 @@ static json_t *content_of_map(struct reading *reading, const char *base, const s
 
 json_t *blx__files_read(struct syntax *syntax, const char *base, const struct node *const pair[2])
 {
-	struct reading reading = {syntax, pair[0]->text, pair[0]->line};
+	struct reading reading = {syntax, pair[0]->text, pair[0]->line, NULL};
 	const struct node *value = pair[1];
 	json_t *content;
 	json_t *entry;
@@ -320,7 +322,9 @@ json_t *blx__files_read(struct syntax *syntax, const char *base, const struct no
 						 : "must be one of " FORMS);
 	}
 	if (content == NULL) {
-		return NULL;
+		return reading.absent != NULL
+			       ? json_pack("{s:s, s:s}", "content", "", "absent", reading.absent)
+			       : NULL;
 	}
 	POST(json_string_length(content) <= CONTENT_MAX);
 	entry = json_pack("{s:o}", "content", content);
@@ -356,7 +360,11 @@ json_t *blx__file_base64(const json_t *content)
 json_t *blx__file_shown(const json_t *entry)
 {
 	json_t *content = json_object_get(entry, "content");
+	json_t *absent = json_object_get(entry, "absent");
 
+	if (absent != NULL) {
+		return json_pack("{s:O}", "path", absent);
+	}
 	return blx__file_is_text(content) ? json_pack("{s:O}", "content", content)
 					  : json_pack("{s:o}", "base64", blx__file_base64(content));
 }

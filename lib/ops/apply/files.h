@@ -22,7 +22,8 @@ static inline bool blx__section_has_files(const struct section *section)
 const char *blx__file_name(const char *text, char ret_name[FILE_NAME_SIZE]);
 
 /* Reads pair[1], the entry of the name pair[0]. base is the directory for "path", with its slash;
- * NULL: no path may be read. Returns the entry; NULL after a reported error. */
+ * NULL: no path may be read. Returns the entry; NULL after a reported error. A path that
+ * does not exist is reported too, but gives an entry with "absent". */
 json_t *blx__files_read(struct syntax *syntax, const char *base, const struct node *const pair[2]);
 
 /* Returns the "path" of an entry as the process can open it, for free(). NULL: it has none, or out

@@ -28,8 +28,7 @@ static void problems_append(struct problems *problems, json_t *problem)
 	(void)json_array_append_new(problems->list, problem);
 }
 
-static void problems_set_first(
-	struct problems *problems, struct place at, int code, const char *message)
+static void error_set_at(blx_error *error, struct place at, int code, const char *message)
 {
 	size_t len = at.file != NULL ? strlen(at.file) : 0;
 	char line[32] = "";
@@ -37,8 +36,8 @@ static void problems_set_first(
 	if (at.line > 0) {
 		(void)snprintf(line, sizeof line, "%s%zu", len > 0 ? ":" : "line ", at.line);
 	}
-	blx_error_init(&problems->first);
-	(void)blx__error_set(&problems->first, code, "%s%s%s%s%s", len > FILE_SHOWN ? "..." : "",
+	blx_error_init(error);
+	(void)blx__error_set(error, code, "%s%s%s%s%s", len > FILE_SHOWN ? "..." : "",
 		len > 0 ? at.file + (len > FILE_SHOWN ? len - FILE_SHOWN : 0) : "", line,
 		len > 0 || at.line > 0 ? ": " : "", message);
 }
@@ -55,7 +54,10 @@ int blx__problems_add(struct problems *problems, struct place at, int code, cons
 	(void)vsnprintf(message, sizeof message, format, args);
 	va_end(args);
 	if (problems->errors == 1) {
-		problems_set_first(problems, at, code, message);
+		error_set_at(&problems->first, at, code, message);
+	}
+	if (problems->first_fatal.code == 0 && (code != BLX_ENOENT || at.line == 0)) {
+		error_set_at(&problems->first_fatal, at, code, message);
 	}
 	problems_append(problems, problem_create("error", at, message));
 	return code;

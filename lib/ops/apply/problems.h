@@ -22,7 +22,8 @@ struct problems {
 	json_t *list; /* owned; as docs/schema/apply.json has them; NULL: none */
 	size_t errors;
 	size_t warnings;
-	blx_error first; /* the first error, with its place in the message */
+	blx_error first;       /* the first error, with its place in the message */
+	blx_error first_fatal; /* likewise, but for a "path" at which there is no file */
 };
 
 /* Adds an error, and returns its code. */

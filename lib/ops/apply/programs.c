@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define STAND_IN "0000000000000000000000000000000000000000000000000000000000000000"
+
 static const struct node *field_of(const struct node *map, const char *name)
 {
 	for (size_t i = 0; map != NULL && map->kind == NODE_MAP && i < map->count; i += 2) {
@@ -139,7 +141,8 @@ static const struct node *with_checksum(
 }
 
 const struct node *blx__program_expand(struct desired *desired, struct syntax *syntax,
-	const char *base, const struct section *section, const struct node *const pair[2])
+	const char *base, const struct section *section, const struct node *const pair[2],
+	const char **ret_absent)
 {
 	const struct node *program = field_of(pair[1], "program");
 	const struct node *given = field_of(program, "sha256");
@@ -175,7 +178,10 @@ const struct node *blx__program_expand(struct desired *desired, struct syntax *s
 		(void)blx__problems_add(syntax->problems,
 			(struct place){syntax->file, program->line}, why.code, "%s %s: program: %s",
 			section->kind, pair[0]->text, why.message);
-		return NULL;
 	}
-	return with_checksum(syntax, pair[1], program->line, sha256);
+	if (why.code == BLX_ENOENT) {
+		*ret_absent = path_of(program)->text;
+		return with_checksum(syntax, pair[1], program->line, STAND_IN);
+	}
+	return why.code == 0 ? with_checksum(syntax, pair[1], program->line, sha256) : NULL;
 }

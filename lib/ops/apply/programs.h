@@ -12,8 +12,10 @@
 char *blx__program_source(const char *base, const struct node *definition);
 
 /* Returns pair[1], the definition for the name pair[0], with a checksum in place of a path, and
- * notes the path in desired->packages. The syntax owns the result. NULL: an error was reported. */
+ * notes the path in desired->packages. The syntax owns the result. NULL: an error was reported.
+ * A path that does not exist is reported too, but gets a stand-in, and goes to *ret_absent. */
 const struct node *blx__program_expand(struct desired *desired, struct syntax *syntax,
-	const char *base, const struct section *section, const struct node *const pair[2]);
+	const char *base, const struct section *section, const struct node *const pair[2],
+	const char **ret_absent);
 
 #endif
