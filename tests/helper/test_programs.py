@@ -11,6 +11,7 @@ import os
 import pathlib
 import shutil
 import socket
+import ssl
 import stat
 import struct
 import subprocess
@@ -358,6 +359,56 @@ class Downloads(Store):
             self.assertIn("Uid:" + f"\t{os.geteuid() or 65534}" * 4, status)
             self.assertIn("CapEff:\t0000000000000000", status)
         self.assertFalse(pathlib.Path(f"/proc/{child}").exists())
+
+
+@unittest.skipUnless(os.environ.get("HAS_CURL", "true") == "true", "the build has no libcurl")
+class SecureDownloads(Store):
+    """The server has a certificate for 127.0.0.1, from a CA of its own."""
+
+    @classmethod
+    def setUpClass(cls):
+        keys = tempfile.TemporaryDirectory()
+        cls.addClassCleanup(keys.cleanup)
+        cls.keys = pathlib.Path(keys.name)
+        for name, more in ("ca", []), ("server", [
+                "-CA", "ca.pem", "-CAkey", "ca.key", "-addext", "subjectAltName=IP:127.0.0.1",
+                "-addext", "basicConstraints=CA:FALSE"]):
+            subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
+                            "-nodes", "-subj", "/CN=" + name, "-keyout", name + ".key", "-out", name + ".pem", *more],
+                           cwd=cls.keys, check=True, capture_output=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(cls.keys / "server.pem", cls.keys / "server.key")
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Server)
+        server.socket = tls.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        cls.addClassCleanup(server.server_close)
+        cls.addClassCleanup(server.shutdown)
+        cls.port = server.server_port
+
+    def download(self, host="127.0.0.1"):
+        return self.ask("download", APP, url=f"https://{host}:{self.port}/moved", names="moved")
+
+    def empty_certificates(self):
+        """Returns the file that update-ca-certificates writes, in the test's mount namespace."""
+        if "BLX_OWN_MOUNTS" not in os.environ or not os.path.isdir("/etc/ssl/certs"):
+            self.skipTest("a mount on /etc/ssl/certs needs root")
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "certs", "/etc/ssl/certs"], check=True)
+        self.addCleanup(subprocess.run, ["umount", "/etc/ssl/certs"], check=True)
+        return pathlib.Path("/etc/ssl/certs/ca-certificates.crt")
+
+    def test_an_unknown_ca_is_named(self):
+        if not os.path.exists("/etc/ssl/certs/ca-certificates.crt"):
+            shutil.copy(self.keys / "server.pem", self.empty_certificates())
+        self.says(self.download(), "BLX_EFAILED", "certificate is not trusted", "a private CA")
+        self.assertEqual(self.entries(), [])
+
+    def test_a_ca_of_the_host_is_trusted_for_the_certified_name(self):
+        bundle = self.empty_certificates()
+        self.says(self.download(), "BLX_EFAILED", "install ca-certificates")
+        bundle.write_bytes((self.keys / "ca.pem").read_bytes())
+        self.says(self.download("localhost"), "BLX_EFAILED", "certificate is not trusted", "localhost")
+        self.says(self.download(), "BLX_OK")
+        self.assertEqual((self.store / sha256(APP) / "files/bin/serve").read_bytes(), b"#!/bin/sh\n")
 
 
 UNSHARE = ["unshare", "--mount", "--propagation", "private"]

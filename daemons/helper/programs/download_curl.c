@@ -56,7 +56,7 @@ static size_t on_body(char *bytes, size_t size, size_t count, void *easy)
 	return count;
 }
 
-static bool set_options(CURL *easy, const char *url)
+static bool set_options(CURL *easy, const char *url, char detail[CURL_ERROR_SIZE])
 {
 	const long protocols = CURLPROTO_HTTP | CURLPROTO_HTTPS;
 
@@ -66,13 +66,14 @@ static bool set_options(CURL *easy, const char *url)
 	       SET(CONNECTTIMEOUT, STALL_S) && SET(LOW_SPEED_TIME, STALL_S) &&
 	       SET(LOW_SPEED_LIMIT, STALL_BYTES_PER_S) && SET(BUFFERSIZE, (long)PROGRAM_CHUNK) &&
 	       SET(USERAGENT, "blixard/" BLX_VERSION_STRING) && SET(WRITEFUNCTION, on_body) &&
-	       SET(WRITEDATA, easy);
+	       SET(WRITEDATA, easy) && SET(ERRORBUFFER, detail);
 }
 
 /* A message goes into a record of the cluster. So it is the same for each attempt, and does not
  * quote the URL, which may have a password. */
 void child_download(const char *url)
 {
+	char detail[CURL_ERROR_SIZE] = "";
 	long status = 0;
 	CURLcode code;
 	CURL *easy;
@@ -81,9 +82,21 @@ void child_download(const char *url)
 		child_fail(RECORD_MISSING, "this host cannot load " SONAME "; install libcurl");
 	}
 	easy = curl.easy_init();
-	code = easy != NULL && set_options(easy, url) ? curl.easy_perform(easy) : CURLE_FAILED_INIT;
+	code = easy != NULL && set_options(easy, url, detail) ? curl.easy_perform(easy)
+							      : CURLE_FAILED_INIT;
 	if (code == CURLE_UNSUPPORTED_PROTOCOL) {
 		child_fail(RECORD_FAILURE, "only HTTP and HTTPS are supported");
+	}
+	if (code == CURLE_PEER_FAILED_VERIFICATION) {
+		child_fail(RECORD_FAILURE,
+			"the server's certificate is not trusted (%.100s); a private CA must be "
+			"among the host's certificates",
+			detail);
+	}
+	if (code == CURLE_SSL_CACERT_BADFILE) {
+		child_fail(RECORD_FAILURE,
+			"this host has no certificates of CAs that all users can read; install "
+			"ca-certificates");
 	}
 	if (code != CURLE_OK && code != CURLE_HTTP_RETURNED_ERROR) {
 		child_fail(RECORD_FAILURE, "%s", curl.easy_strerror(code));
