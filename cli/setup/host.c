@@ -42,7 +42,7 @@ void setup_must(struct setup *setup, bool has_worked, const char *operation, con
 /* ---- programs ------------------------------------------------------------------- */
 
 /* Standard output is for the report, and standard input may have the key. */
-static bool run(const char *const *argv, bool is_quiet)
+static bool run(const char *const *argv, bool is_quiet, int output_fd)
 {
 	posix_spawn_file_actions_t actions;
 	int status = -1;
@@ -57,7 +57,7 @@ static bool run(const char *const *argv, bool is_quiet)
 		rv = posix_spawn_file_actions_adddup2(&actions, STDIN_FILENO, STDERR_FILENO);
 	}
 	if (rv == 0) {
-		rv = posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
+		rv = posix_spawn_file_actions_adddup2(&actions, output_fd, STDOUT_FILENO);
 	}
 	if (rv == 0) {
 		rv = posix_spawnp(&pid, argv[0], &actions, NULL, (char *const *)argv, environ);
@@ -70,14 +70,14 @@ static bool run(const char *const *argv, bool is_quiet)
 
 bool setup_try(const char *const *argv)
 {
-	return run(argv, true);
+	return run(argv, true, STDERR_FILENO);
 }
 
 void setup_run(struct setup *setup, const char *const *argv)
 {
 	const char *line = argv[0];
 
-	if (run(argv, false)) {
+	if (run(argv, false, STDERR_FILENO)) {
 		return;
 	}
 	for (size_t i = 1; argv[i] != NULL; i++) {
@@ -145,6 +145,26 @@ bool unit_is_active(const char *unit)
 bool unit_is_enabled(const char *unit)
 {
 	return SETUP_TRY("systemctl", "is-enabled", unit);
+}
+
+/* The answer is far shorter than the buffer of a pipe. */
+pid_t unit_main_pid(struct setup *setup, const char *unit)
+{
+	const char *const argv[] = {"systemctl", "show", "-P", "MainPID", unit, NULL};
+	char text[32] = "";
+	bool has_answer;
+	int ends[2];
+
+	setup_must(setup, pipe2(ends, O_CLOEXEC | O_NONBLOCK) == 0, "create", "a pipe");
+	has_answer = run(argv, false, ends[1]) && read(ends[0], text, sizeof text - 1) > 0;
+	(void)close(ends[0]);
+	(void)close(ends[1]);
+	if (!has_answer) {
+		SETUP_FAIL(setup, BLX_EIO,
+			"\"systemctl show %s\" has failed; correct that, and repeat this command",
+			unit);
+	}
+	return (pid_t)strtol(text, NULL, 10);
 }
 
 void unit_enable(struct setup *setup, const char *unit)

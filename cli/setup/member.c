@@ -4,6 +4,7 @@
 
 #include <grp.h>
 #include <poll.h>
+#include <signal.h>
 #include <sys/stat.h>
 
 /* Exists while the running member has an older configuration than its files. */
@@ -32,9 +33,7 @@ void member_find(struct setup *setup)
 void member_check_unit(struct setup *setup)
 {
 	/* Without a quorum, the unit may still be starting. */
-	if (member_connect(setup) &&
-		!SETUP_TRY(
-			"sh", "-c", "[ \"$(systemctl show -P MainPID " SETUP_UNIT ")\" != 0 ]")) {
+	if (member_connect(setup) && unit_main_pid(setup, SETUP_UNIT) == 0) {
 		SETUP_FAIL(setup, BLX_EINUSE,
 			"a member answers at %s, but " SETUP_UNIT " does not run it; stop it first",
 			setup->ctx->socket);
@@ -194,12 +193,18 @@ void member_outdate(struct setup *setup)
 		OUTDATED_FILE);
 }
 
-/* systemd turns the job into a start when the old member has ended, which its stop timeout bounds.
- */
-static bool is_stopping_for_restart(void)
+/* Until then, the former member would answer in place of the new one. */
+static void await_exit(struct setup *setup, pid_t former)
 {
-	return SETUP_TRY(
-		"sh", "-c", "systemctl list-jobs --no-legend " SETUP_UNIT " | grep -qw restart");
+	ctx_restart(setup->ctx);
+	while (former > 0 && kill(former, 0) == 0) {
+		if (ctx_left_ms(setup->ctx) <= POLL_MS) {
+			SETUP_FAIL(setup, BLX_ETIMEOUT,
+				"the member has not stopped for its restart; see \"systemctl "
+				"status " SETUP_UNIT "\". Then repeat this command");
+		}
+		(void)poll(NULL, 0, POLL_MS);
+	}
 }
 
 /* A start ends only when the member has caught up, which a firewall may prevent. Only for the job
@@ -208,6 +213,7 @@ void member_start(struct setup *setup)
 {
 	bool is_outdated = setup->is_outdated || access(OUTDATED_FILE, F_OK) == 0;
 	bool answers = member_connect(setup);
+	pid_t former;
 
 	if (!unit_is_enabled(SETUP_UNIT) && setup_change(setup, "enable " SETUP_UNIT)) {
 		SETUP_RUN(setup, "systemctl", "enable", "--quiet", SETUP_UNIT);
@@ -219,10 +225,9 @@ void member_start(struct setup *setup)
 	blx_client_free(setup->ctx->client);
 	setup->ctx->client = NULL;
 	SETUP_RUN(setup, "systemctl", "daemon-reload");
+	former = unit_main_pid(setup, SETUP_UNIT);
 	SETUP_RUN(setup, "systemctl", "restart", "--no-block", SETUP_UNIT);
-	while (is_stopping_for_restart()) {
-		(void)poll(NULL, 0, POLL_MS);
-	}
+	await_exit(setup, former);
 	(void)unlink(OUTDATED_FILE);
 }
 

@@ -83,6 +83,8 @@ void host_check(struct setup *setup);
 void host_ensure_user(struct setup *setup);
 bool unit_is_active(const char *unit);
 bool unit_is_enabled(const char *unit);
+/* 0: the unit has no main process. */
+pid_t unit_main_pid(struct setup *setup, const char *unit);
 /* These also start and stop the unit. */
 void unit_enable(struct setup *setup, const char *unit);
 void unit_disable(struct setup *setup, const char *unit);

@@ -69,6 +69,18 @@ first_host() {
 	expect 2 "is the member n1 already" setup 1 --name other
 }
 
+slow_stop() {
+	local before
+	before=$(run_id 1)
+	host_in 1 sh -ec 'mkdir /run/systemd/system/blixard.service.d; touch /run/blixard-setup.restart /run/slow
+		printf "[Service]\nExecStop=/bin/sh -c \"while [ -e /run/slow ]; do sleep 0.2; done\"\n" \
+			>/run/systemd/system/blixard.service.d/slow.conf'
+	expect 6 "has not stopped for its restart" setup 1 --timeout 3s
+	host_in 1 sh -ec 'rm -r /run/slow /run/systemd/system/blixard.service.d; systemctl daemon-reload'
+	take_line 1
+	[ "$(run_id 1)" != "$before" ] || fail "setup has ended before the restart"
+}
+
 # Each of these must leave the host as it is.
 odd_files() {
 	echo "-- a lost list comes back with its lines"
@@ -256,7 +268,7 @@ net_clients_up 2
 install_resolved 2
 host_in 1 sh -c 'echo "zone = rack1 # mine" >>/etc/blixard.conf'
 for i in 1 2 3; do remember "$i"; done
-for step in refusals first_host odd_files failed_joins joins resolvers repairs short_lease undo left_over; do
+for step in refusals first_host slow_stop odd_files failed_joins joins resolvers repairs short_lease undo left_over; do
 	echo "-- $step"
 	$step
 done
