@@ -451,8 +451,8 @@ static void look(struct blx__disk *disk, uint64_t now)
 static bool snapshot_is_late(struct blx__disk *disk)
 {
 	struct blx__wal_stats log = log_stats(disk);
-	/* Of a small log, what a snapshot cannot let go may exceed twice the limit by itself. Only a
-	 * complete snapshot shows that; otherwise each restart would let the log grow further. */
+	/* Of a small log, what a snapshot cannot let go may exceed twice the limit by itself. Only
+	 * a complete snapshot shows that; otherwise each restart would let the log grow further. */
 	bool has_grown = disk->written_before == 0 || grown(disk, &log) >= log.limit / 2;
 	bool late = log.live_bytes >= LATE_TIMES * log.limit && has_grown &&
 		    !blx__io_idle(disk->group->io);
