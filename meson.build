@@ -72,8 +72,10 @@ dep_http = dependency('libmicrohttpd', version: '>= 0.9.71', required: get_optio
 dep_dns = dependency('ldns', version: '>= 1.7.1', required: get_option('dns'))
 dep_yaml = dependency('yaml-0.1', version: '>= 0.2.2', required: get_option('yaml'))
 dep_curl = dependency('libcurl', version: '>= 7.61', required: get_option('curl'))
-dep_archive = dependency('libarchive', version: '>= 3.3.3',
+dep_zlib = dependency('zlib', version: '>= 1.2.11',
   required: get_option('archive').disable_auto_if(not dep_systemd.found()))
+dep_archive = dependency('libarchive', version: '>= 3.3.3',
+  required: get_option('archive').disable_auto_if(not dep_zlib.found()))
 dep_threads = dependency('threads')
 
 inc_public = include_directories('include')

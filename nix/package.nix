@@ -1,5 +1,5 @@
 { lib, stdenv, coreutils, meson, ninja, pkg-config, raft-cowsql, libuv, sqlite, jansson, openssl, systemdLibs
-, curl, libarchive, libmnl, libmicrohttpd, ldns, libyaml, ncurses, libedit }:
+, curl, libarchive, zlib, libmnl, libmicrohttpd, ldns, libyaml, ncurses, libedit }:
 
 stdenv.mkDerivation {
   pname = "blixard";
@@ -11,7 +11,7 @@ stdenv.mkDerivation {
   };
 
   nativeBuildInputs = [ meson ninja pkg-config ];
-  buildInputs = [ curl libarchive libmicrohttpd ldns libyaml ncurses libedit ];
+  buildInputs = [ curl libarchive zlib libmicrohttpd ldns libyaml ncurses libedit ];
   # The .pc files name them, so programs that link the library need them, too.
   propagatedBuildInputs = [ raft-cowsql libuv sqlite jansson openssl systemdLibs libmnl ];
 

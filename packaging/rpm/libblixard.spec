@@ -12,7 +12,7 @@ BuildRequires:  gcc, meson, ninja-build, pkgconf, systemd-rpm-macros
 BuildRequires:  pkgconfig(raft), pkgconfig(libuv), pkgconfig(sqlite3), pkgconfig(jansson)
 BuildRequires:  pkgconfig(openssl) >= 3.0, pkgconfig(libsystemd), pkgconfig(libmicrohttpd), pkgconfig(ncursesw)
 BuildRequires:  pkgconfig(yaml-0.1), pkgconfig(ldns), pkgconfig(libmnl), pkgconfig(libcurl)
-BuildRequires:  pkgconfig(libedit), pkgconfig(libarchive)
+BuildRequires:  pkgconfig(libedit), pkgconfig(libarchive), pkgconfig(zlib)
 Requires:       libmicrohttpd%{?_isa}
 Recommends:     libcurl%{?_isa}
 

@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """The mode "programs" on archives that the test makes, and on a web server of its own. As root, the
 test has a mount namespace of its own."""
+import bz2
 import contextlib
 import gzip
 import hashlib
 import http.server
 import io
 import json
+import lzma
 import os
 import pathlib
 import shutil
@@ -21,6 +23,7 @@ import tempfile
 import threading
 import unittest
 import zipfile
+import zlib
 
 HELPER = os.environ["BLIXARD_HELPER"]
 ENV = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
@@ -47,11 +50,34 @@ def tar(*entries, mode="w"):
     return out.getvalue()
 
 
+def zip_entry(name, content=b"", mode=0o100644, **fields):
+    info = zipfile.ZipInfo(name)
+    info.external_attr = mode << 16
+    for field, value in fields.items():
+        setattr(info, field, value)
+    return info, content
+
+
+def zip_of(*entries):
+    out = io.BytesIO()
+    with zipfile.ZipFile(out, "w") as archive:
+        for info, content in entries:
+            archive.writestr(info, content)
+    return out.getvalue()
+
+
+def flip(package, at):
+    return package[:at] + bytes([package[at] ^ 1]) + package[at:][1:]
+
+
 def sha256(package):
     return hashlib.sha256(package).hexdigest()
 
 
 APP = tar(entry("bin/serve", b"#!/bin/sh\n", mode=0o700), entry("data", bytes(range(256)) * 1024))
+# tar(entry("a", b"x")) and 200000 zeros, by "zstd -19".
+ZSTD = bytes.fromhex("28b52ffd0468c40100f201070dd01d0380c8b52066e41ce89502ef119f25ea075c15c712cf506c010a20"
+                     "60370ffbfd399e439da78963c06c6f30271c14c07e126d03aa0900c25118fc")
 
 
 class Talk:
@@ -185,6 +211,61 @@ class Archives(Store):
         for package in APP[:100000], gzip.compress(APP)[:400], b"<html>Not found</html>", b"":
             self.refuses(package, "no valid tar or zip archive")
         self.refuses(tar(), "has no file")
+
+    def test_a_compression_is_verified_up_to_its_last_byte(self):
+        padded = tar(entry("a", b"x")) + bytes(200000)  # a reader of tar stops long before the end
+        for package, crc_at in (gzip.compress(padded), -8), (bz2.compress(padded), -3), \
+                (lzma.compress(padded), -30), (ZSTD, -1):
+            for damaged in flip(package, crc_at), package[:-1], package + b"more":
+                self.refuses(damaged, "no valid tar or zip archive")
+            self.assertEqual((self.install(package) / "a").read_bytes(), b"x")
+        self.refuses(flip(gzip.compress(APP, 0), 5000), "gzip data is damaged: incorrect data check")
+        self.refuses(flip(gzip.compress(APP), -4), "incorrect length check")
+
+    def test_gzip_may_have_several_members_and_padding(self):
+        first, second = gzip.compress(APP[:1024]), gzip.compress(APP[1024:])
+        self.assertEqual((self.install(first + second + bytes(700)) / "data").stat().st_size, 256 * 1024)
+        self.refuses(first, "end marker of tar is missing")
+        self.refuses(first + flip(second, 0), "other data follows its end")
+        self.refuses(first + flip(second, -8), "incorrect data check")
+
+    def test_a_tar_archive_ends_with_its_marker(self):
+        self.refuses(tar(entry("a", bytes(2048)))[:2560], "end marker of tar is missing")
+        self.refuses(APP[:1024] + bytes(512) + APP[1536:], "other data follows the end marker")
+        self.refuses(tar(entry("a" * 200)).replace(b"210 path", b"310 path"), "no valid tar")
+
+    def test_a_damaged_zip_archive_is_refused(self):
+        inner = zip_of(zip_entry("inner"))
+        package = zip_of(zip_entry("name", b"content"), zip_entry("link", b"target", 0o120777),
+                         zip_entry("a.jar", inner))
+        for part, text in (b"name", "another name"), (b"content", "CRC"), (b"target", "CRC"):
+            self.refuses(flip(package, package.index(part)), text)
+        self.refuses(package[:package.index(inner) + len(inner)], "zip directory is damaged or cut off")
+        self.refuses(zip_of(zip_entry("a"))[:-1], "no zip directory at its end")
+        self.refuses(package + b"more", "other data follows its end")
+        self.assertEqual(os.readlink(self.install(package) / "link"), "target")
+
+    def test_a_sparse_file_keeps_its_last_hole(self):
+        holes = {"GNU.sparse.size": "200000", "GNU.sparse.map": "0,65536,200000,0"}
+        files = self.install(tar(entry("a", b"x" * 65536, pax_headers=holes)))
+        self.assertEqual((files / "a").read_bytes(), (b"x" * 65536).ljust(200000, b"\0"))
+
+    def test_names_keep_their_bytes(self):
+        composed, decomposed = "\u00e9", "e\u0301"
+        for package in (tar(entry(composed), entry(decomposed), link("link\u00e4", decomposed)),
+                        zip_of(zip_entry(composed), zip_entry(decomposed),
+                               zip_entry("link\u00e4", decomposed.encode(), 0o120777))):
+            files = bytes(self.install(package))
+            self.assertEqual(sorted(os.listdir(files)), [b"e\xcc\x81", b"link\xc3\xa4", b"\xc3\xa9"])
+            self.assertEqual(os.readlink(files + b"/link\xc3\xa4"), b"e\xcc\x81")
+
+    def test_names_of_a_zip_archive_from_windows(self):
+        unicode_path = struct.pack("<HHBI", 0x7075, 7, 1, zlib.crc32(b"_")) + "\u00f6".encode()
+        files = self.install(zip_of(
+            zip_entry("\u00e4/", create_system=0), zip_entry("\u00e4\\a", create_system=0),
+            zip_entry("_", create_system=0, extra=unicode_path), zip_entry("unix\\x2d")))
+        self.assertEqual(sorted(str(path.relative_to(files)) for path in files.rglob("*")),
+                         ["unix\\x2d", "\u00e4", "\u00e4/a", "\u00f6"])
 
     def test_limits(self):
         self.install(tar(entry("a/" * 63 + "a")))

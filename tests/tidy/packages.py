@@ -21,6 +21,7 @@ NAMES = {
     "yaml-0.1": ("libyaml-dev", "pkgconfig(yaml-0.1)", "libyaml", "yaml-dev"),
     "libcurl": ("libcurl4-openssl-dev", "pkgconfig(libcurl)", "curl", "curl-dev"),
     "libarchive": ("libarchive-dev", "pkgconfig(libarchive)", "libarchive", None),
+    "zlib": ("zlib1g-dev", "pkgconfig(zlib)", "zlib", None),
     "ncursesw": ("libncurses-dev", "pkgconfig(ncursesw)", "ncurses", "ncurses-dev"),
     "libedit": ("libedit-dev", "pkgconfig(libedit)", "libedit", "libedit-dev"),
     "libmnl": ("libmnl-dev", "pkgconfig(libmnl)", "libmnl", None),
@@ -60,7 +61,7 @@ def faults(root):
                 if word and not word.search((root / file).read_text()):
                     yield f"{file}: does not name {name}"
         bound = f"{names[0]} (>= {needed[dependency]})"
-        if bound not in (root / "debian/control").read_text():
+        if bound not in re.sub(r">= \d+:", ">= ", (root / "debian/control").read_text()):  # no epochs
             yield f"debian/control: does not name {bound}"
     version = re.search(r"\n  version: '([\d.]+)'", build)[1]
     for file, text in VERSIONS.items():

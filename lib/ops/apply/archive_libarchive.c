@@ -19,7 +19,7 @@
 	F(read_support_filter_xz)                                                                  \
 	F(read_support_filter_zstd)                                                                \
 	F(read_support_format_tar)                                                                 \
-	F(read_support_format_zip)                                                                 \
+	F(read_support_format_zip_seekable)                                                        \
 	F(read_open_filename)                                                                      \
 	F(read_next_header)                                                                        \
 	F(entry_pathname)                                                                          \
@@ -71,12 +71,21 @@ static enum program_file entry_judge(
 							   : PROGRAM_FILE_FINE;
 }
 
+/* libarchive converts other names to the locale, and normalizes them. A host keeps their bytes. */
+static bool is_ascii(const char *path)
+{
+	while (*path != '\0' && (unsigned char)*path < 0x80) {
+		path++;
+	}
+	return *path == '\0';
+}
+
 enum program_file blx__archive_file_find(const char *archive, const char *path)
 {
 	enum program_file found = PROGRAM_FILE_ABSENT;
 	struct archive_entry *entry;
 	struct lib lib;
-	struct archive *reader = lib_load(&lib) ? lib.read_new() : NULL;
+	struct archive *reader = is_ascii(path) && lib_load(&lib) ? lib.read_new() : NULL;
 	int rv;
 
 	if (reader == NULL) {
@@ -87,7 +96,7 @@ enum program_file blx__archive_file_find(const char *archive, const char *path)
 	(void)lib.read_support_filter_xz(reader);
 	(void)lib.read_support_filter_zstd(reader);
 	(void)lib.read_support_format_tar(reader);
-	(void)lib.read_support_format_zip(reader);
+	(void)lib.read_support_format_zip_seekable(reader);
 	rv = lib.read_open_filename(reader, archive, BLOCK_SIZE);
 	while (rv == ARCHIVE_OK && found == PROGRAM_FILE_ABSENT) {
 		rv = lib.read_next_header(reader, &entry);
