@@ -52,6 +52,12 @@ static bool wants_terminal(const struct ctx *ctx)
 		       isatty(STDOUT_FILENO));
 }
 
+/* nohup, "blixard shell" and "<&-" say by a descriptor for writing that there is no input. */
+static int input_fd(void)
+{
+	return (fcntl(STDIN_FILENO, F_GETFL) & O_ACCMODE) == O_WRONLY ? -1 : STDIN_FILENO;
+}
+
 static bool has_lost_reader(void)
 {
 	struct pollfd out = {STDOUT_FILENO, POLLOUT, 0};
@@ -64,7 +70,7 @@ VERB(exec, VERB_MEMBER | VERB_LONG)
 	static const char *const shell[] = {"/bin/sh", NULL};
 	const char *const *argv = ctx->args.words_count > 1 ? ctx->args.words + 1 : shell;
 	blx_exec_opts opts = {sizeof opts, wants_terminal(ctx) ? BLX_EXEC_TERMINAL : 0,
-		.input_fd = STDIN_FILENO, .output_fd = STDOUT_FILENO, .error_fd = STDERR_FILENO};
+		.input_fd = input_fd(), .output_fd = STDOUT_FILENO, .error_fd = STDERR_FILENO};
 	struct termios before;
 	bool is_raw = opts.flags != 0 && tcgetattr(STDIN_FILENO, &before) == 0;
 	int status = 0;

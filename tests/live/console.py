@@ -88,3 +88,7 @@ guest.sendall(b"answer\n")
 expect(command.stdout.fileno(), b"answer\n")
 command.stdin.close()
 assert command.wait(WAIT_S) == 0
+
+print("-- an error of the input is not its end")
+command = subprocess.run(COMMAND, stdin=os.open(".", os.O_RDONLY), capture_output=True, timeout=WAIT_S, check=False)
+assert command.returncode == 1 and b"Is a directory" in command.stderr, command

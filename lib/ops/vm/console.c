@@ -9,6 +9,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -44,8 +45,16 @@ static enum input_state send_some(struct console *console)
 		return INPUT_LEFT;
 	}
 	len = read(console->opts.input_fd, bytes, sizeof bytes);
-	if (len <= 0) {
-		return len < 0 && (errno == EINTR || errno == EAGAIN) ? INPUT_OPEN : INPUT_ENDED;
+	if (len < 0 && (errno == EINTR || errno == EAGAIN)) {
+		return INPUT_OPEN;
+	}
+	if (len == 0 || (len < 0 && errno == EBADF)) { /* as under nohup, there is no input */
+		return INPUT_ENDED;
+	}
+	if (len < 0) {
+		(void)blx__error_set(&console->input_error, BLX_EIO,
+			"read the input of the console: %s", strerror(errno));
+		return INPUT_FAILED;
 	}
 	escape =
 		console->opts.escape != 0 ? memchr(bytes, console->opts.escape, (size_t)len) : NULL;

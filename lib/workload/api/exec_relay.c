@@ -33,7 +33,8 @@ struct relay {
 	atomic_bool is_aborted;
 	atomic_bool has_failed; /* the sender, which has then written send_error */
 	blx_error send_error;
-	atomic_size_t untaken; /* bytes of input */
+	atomic_int input_errno; /* of a failed read of the input; 0: none */
+	atomic_size_t untaken;  /* bytes of input */
 
 	/* Belong to the sender. A descriptor is -1 after its end. */
 	int input_fd;
@@ -81,7 +82,19 @@ static bool is_transient(ssize_t len)
 	return len < 0 && (errno == EINTR || errno == EAGAIN);
 }
 
-static bool send_signal(struct relay *relay)
+/* Drops a signal that the protocol does not have. */
+static bool send_signal(struct relay *relay, int number)
+{
+	for (uint8_t i = 0; blx__exec_signal(i) != 0; i++) {
+		if (blx__exec_signal(i) == number) {
+			*payload_of(relay) = i;
+			return send_frame(relay, BLX__EXEC_SIGNAL, 1);
+		}
+	}
+	return true;
+}
+
+static bool forward_signal(struct relay *relay)
 {
 	uint8_t number = 0;
 	ssize_t len = read(relay->signal_fd, &number, 1);
@@ -96,15 +109,11 @@ static bool send_signal(struct relay *relay)
 	if (number == SIGKILL) {
 		atomic_store(&relay->is_aborted, true);
 	}
-	for (uint8_t i = 0; blx__exec_signal(i) != 0; i++) {
-		if (blx__exec_signal(i) == number) {
-			*payload_of(relay) = i;
-			return send_frame(relay, BLX__EXEC_SIGNAL, 1);
-		}
-	}
-	return true;
+	return send_signal(relay, number);
 }
 
+/* A pipe cannot pass an error on, and the command would take its end for that of complete input. So
+ * after an error the command is killed with its input open. */
 static bool send_input(struct relay *relay)
 {
 	ssize_t len = read(relay->input_fd, payload_of(relay), BLX__EXEC_PAYLOAD_MAX);
@@ -117,6 +126,10 @@ static bool send_input(struct relay *relay)
 		return true;
 	}
 	relay->input_fd = -1;
+	if (len < 0) {
+		atomic_store(&relay->input_errno, errno);
+		return send_signal(relay, SIGKILL);
+	}
 	return send_frame(relay, BLX__EXEC_INPUT_END, 0);
 }
 
@@ -135,7 +148,7 @@ static bool send_next(struct relay *relay)
 		return true;
 	}
 	if (fds[1].revents != 0) {
-		return send_signal(relay);
+		return forward_signal(relay);
 	}
 	return fds[2].revents == 0 || send_input(relay);
 }
@@ -167,8 +180,15 @@ static int fail(const struct relay *relay, int code, const char *text, blx_error
 /* Without the sender, the command would get neither input nor signals. */
 static int check_sender(const struct relay *relay, blx_error *error)
 {
+	int input_errno = atomic_load(&relay->input_errno);
+
 	if (atomic_load(&relay->is_aborted) || blx__cancel_take()) {
 		return fail(relay, BLX_ECANCELED, "canceled, so the command is killed", error);
+	}
+	if (input_errno != 0) {
+		return blx__error_set(error, BLX_EIO,
+			"read the input of the command: %s; the command is killed",
+			strerror(input_errno));
 	}
 	if (atomic_load(&relay->has_failed)) {
 		blx__error_copy(error, &relay->send_error);

@@ -6,6 +6,7 @@ import os
 import pty
 import select
 import signal
+import socket
 import struct
 import subprocess
 import sys
@@ -27,6 +28,27 @@ class Pipes(unittest.TestCase):
         with start("cat; echo done >/dev/stderr; exit 42") as command:
             self.assertEqual(command.communicate(data, WAIT_S), (data, b"done\n"))
         self.assertEqual(command.returncode, 42)
+
+    def test_an_error_of_the_input_is_not_its_end(self):
+        ours, theirs = socket.socketpair()
+        theirs.sendall(b"unread")  # so the close resets the connection
+        ours.sendall(b"part\n")
+        with theirs, start("cat && echo committed", stdin=theirs) as command:
+            self.assertEqual(command.stdout.readline(), b"part\n")
+            ours.close()
+            output, errors = command.communicate(timeout=WAIT_S)
+        self.assertEqual((command.returncode, output), (1, b""))
+        self.assertIn(b"read the input of the command: Connection reset", errors)
+
+    def test_have_no_input_under_nohup(self):
+        with open("/dev/null", "wb") as none, start("wc -c", stdin=none) as command:
+            self.assertEqual(command.communicate(timeout=WAIT_S), (b"0\n", b""))
+        self.assertEqual(command.returncode, 0)
+
+    def test_a_full_disk_ends_the_command(self):
+        with open("/dev/full", "wb") as full, start("yes", stdout=full) as command:
+            self.assertIn(b"write the output of the command: No space", command.communicate(timeout=WAIT_S)[1])
+        self.assertEqual(command.returncode, 1)
 
     def test_a_signal_passes_input_that_nobody_reads(self):
         with open("/dev/zero", "rb") as zeros, \
