@@ -55,6 +55,7 @@ foreach name : [
     'restored-maintenance', 'restored-migration', 'restored-node-record',
     'copies', 'copies-drain', 'copies-each-node', 'copies-failing', 'copies-maintenance', 'copies-ports', 'copies-units',
     'reload', 'reload-crashes', 'reload-key', 'reload-parallel', 'reload-quota', 'reload-revert', 'reload-service',
+    'reload-starting',
     'inputs', 'rollout', 'templates', 'templates-service',
     'rollout-bad-host', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
     'rollout-after', 'rollout-unchecked', 'rollout-scaled', 'rollout-missing', 'rollout-put-back',

@@ -428,6 +428,7 @@ void blx__probe_take_answer(struct blx__probe_host *host, struct blx__probe *pro
 	/* A redirect to a login shows that the server works. */
 	bool is_login = probe->redirects > 0 && (status == 401 || status == 403);
 
+	probe->result.has_answered |= status > 0;
 	if (answer->is_lost) {
 		blx__probe_end(host, probe, BLX__PROBE_LOST, answer->text);
 	} else if (probe_follow(host, probe, answer)) {

@@ -72,9 +72,10 @@ struct blx__probe_result {
 	bool loopback_only;
 	uint8_t unreachable_ports;
 	/* Of a failure. */
-	bool is_taken;   /* another server has the port */
-	bool is_cut_off; /* the link of the published address is dead; also of a list */
-	bool is_alive;   /* the path has answered, and only the target of its redirect has not */
+	bool is_taken;     /* another server has the port */
+	bool is_cut_off;   /* the link of the published address is dead; also of a list */
+	bool is_alive;     /* the path has answered, and only the target of its redirect has not */
+	bool has_answered; /* by HTTP, with any status */
 	struct blx__probe_memory memory;
 	struct blx__servers *servers; /* of BLX__PROBE_SERVERS; NULL: out of memory */
 };

@@ -32,7 +32,8 @@ enum blx__reload_action blx__reload_poll(
 		state->failed_change = 0;
 	}
 	if (state->sent != BLX__RELOAD_WAIT || view->now_ns < state->next_ns ||
-		!takes_files(view->phase) || !view->is_wanted || !view->is_current) {
+		!takes_files(view->phase) || !view->is_wanted || !view->is_current ||
+		view->is_too_early) {
 		return BLX__RELOAD_WAIT;
 	}
 	if (view->change != state->failed_change) {

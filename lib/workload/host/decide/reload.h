@@ -28,10 +28,11 @@ enum blx__reload_outcome {
 struct blx__reload_view {
 	uint64_t now_ns;
 	enum blx__unit_phase phase;
-	bool is_wanted;  /* the unit is to run on as it is, and is not in maintenance */
-	bool is_current; /* the replica is */
-	uint64_t facts;  /* 0: they are not known, or the unit's sources are not */
-	uint64_t change; /* of other sources that the unit is to reload; 0: there are none */
+	bool is_wanted;    /* the unit is to run on as it is, and is not in maintenance */
+	bool is_too_early; /* the program is starting, so a reload could end it */
+	bool is_current;   /* the replica is */
+	uint64_t facts;    /* 0: they are not known, or the unit's sources are not */
+	uint64_t change;   /* of other sources that the unit is to reload; 0: there are none */
 };
 
 /* Zeroed: it is not known which files the unit has. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Runs the health checks of this host's services. decide/readiness.h judges their probes. */
-#include "workload/host/run/agent_impl.h"
+#include "workload/host/run/agent_check.h"
 
 #include "core/base/assert.h"
 #include "core/base/format.h"
@@ -55,8 +55,9 @@ struct blx__agent_check {
 	struct blx__readiness run;
 	struct blx__probe_memory memory;
 	bool has_result;
-	bool is_blocked; /* by another server or a dead link, at the last failure */
-	bool is_alive;   /* as in the result of that failure */
+	bool has_answered; /* as in a result, in this run */
+	bool is_blocked;   /* by another server or a dead link, at the last failure */
+	bool is_alive;     /* as in the result of that failure */
 	struct blx__reach reach;
 	int64_t narrowings; /* passes in a row that have reached less than that */
 	int64_t failures;   /* in the record, when the run was last alive */
@@ -105,6 +106,16 @@ bool blx__agent_is_blocked(const struct blx__agent_entry *entry)
 
 	return check != NULL && check->has_run && check->has_result && check->is_blocked &&
 	       check->run.state != BLX_READINESS_READY;
+}
+
+bool blx__agent_check_is_starting(const struct blx__agent_entry *entry)
+{
+	const struct blx__agent_check *check = entry->check;
+
+	return check != NULL && check->digest != 0 && check->has_run && !check->run.was_ready &&
+	       !check->has_answered &&
+	       now_ns(entry->agent) - check->run.began_ns <
+		       (uint64_t)check->rules.grace * BLX__NS_PER_MS;
 }
 
 static void check_drop_probe(struct blx__agent_check *check)
@@ -301,6 +312,7 @@ static void check_take_result(struct blx__agent *agent, struct blx__agent_check 
 		check->is_blocked =
 			(result->is_taken && !check->is_port_assigned) || result->is_cut_off;
 		check->is_alive = result->is_alive;
+		check->has_answered |= result->has_answered;
 	}
 	if (check->digest == 0) {
 		check->rules.every = now_ns(agent) - check->run.began_ns < STARTING_NS
@@ -451,6 +463,7 @@ static void check_follow_run(const struct blx__agent_entry *entry, struct blx__a
 		check->restarts = status->restarts;
 		check->memory = (struct blx__probe_memory){.has_reacted = false};
 		check->has_result = false;
+		check->has_answered = false;
 	}
 }
 

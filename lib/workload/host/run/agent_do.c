@@ -8,6 +8,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "workload/host/run/agent_data.h"
+#include "workload/host/run/agent_check.h"
 #include "workload/host/run/agent_files.h"
 #include "workload/host/run/agent_record.h"
 #include "workload/host/run/agent_user.h"
@@ -614,7 +615,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 	} else if (step.verb != 0) {
 		stop(entry, step.verb);
 	}
-	blx__agent_files_poll(entry, tree);
+	blx__agent_files_poll(entry, tree, blx__agent_check_is_starting(entry));
 	is_due = !is_former && is_report_due(entry, tree, &step);
 	blx__agent_evidence_poll(entry, &step, is_due);
 	if (is_due && entry->report == 0 && blx__agent_may_write(entry->agent)) {

@@ -456,7 +456,8 @@ static uint64_t change_of(const struct blx__agent_entry *entry, const struct blx
 	       1;
 }
 
-void blx__agent_files_poll(struct blx__agent_entry *entry, const struct blx__tree *tree)
+void blx__agent_files_poll(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, bool is_starting)
 {
 	struct blx__agent_files *files = entry->inputs.files;
 	const struct blx__agent_wish *wish = &entry->wish;
@@ -478,6 +479,7 @@ void blx__agent_files_poll(struct blx__agent_entry *entry, const struct blx__tre
 		.change = change_of(entry, tree),
 		.is_wanted = !wish->is_suspended && !entry->start.busy && !entry->stop.busy &&
 			     !entry->has_former_unit && entry->refused.code == 0,
+		.is_too_early = files->reloads && is_starting,
 		.is_current =
 			agent->ops->is_current == NULL || agent->ops->is_current(agent->data)};
 	if (files->running.delivery.len == 0 && view.phase == BLX__UNIT_IS_RUNNING &&

@@ -21,8 +21,10 @@ bool blx__agent_files_prepare(struct blx__agent_call *call, const struct blx__tr
 /* Call when that start has given the unit a new process, or has tried to. */
 void blx__agent_files_started(struct blx__agent_entry *entry);
 
-/* Replaces the unit's files, if that is due. Call after the poll of its state machine. */
-void blx__agent_files_poll(struct blx__agent_entry *entry, const struct blx__tree *tree);
+/* Replaces the unit's files, if that is due. Call after the poll of its state machine.
+ * is_starting: by the unit's check (agent_check.h). */
+void blx__agent_files_poll(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, bool is_starting);
 
 /* Returns whether reload_error of the record is wrong. The second function corrects it. */
 bool blx__agent_files_are_unreported(const struct blx__agent_entry *entry);

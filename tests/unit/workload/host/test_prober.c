@@ -324,6 +324,7 @@ Test(prober, the_target_of_a_local_redirect_decides)
 		cr_assert_not_null(strstr(serve(v4, rows[i].answer), "GET /a/c?d HTTP/1.1"));
 		cr_assert_eq(await(probe), rows[i].outcome, "%s", result.text);
 		cr_assert_eq(result.is_alive, rows[i].is_alive, "%s", result.text);
+		cr_assert(result.has_answered);
 	}
 	cr_assert_not_null(
 		strstr(result.text, "redirected to /a/c?d: status 503"), "%s", result.text);
