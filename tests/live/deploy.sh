@@ -64,8 +64,6 @@ expect 0 "Revert (as 2)" deploy history app
 expect 0 "last failure" deploy status app
 host_on 2 dump -o json >"$dir/site.json"
 jq -e '.services | keys == ["app"]' "$dir/site.json" >/dev/null || fail "the dump has the copies"
-expect 0 'failure: "version 3 was reverted" -> (none)' host_on 2 apply "$dir/site.json" --prune
-shows app '[.version, .rollout, .failure] | join(" ")' "4 Complete " || fail "the failure has stayed"
 expect 0 "no changes" host_on 2 apply "$dir/site.json" --prune
 
 expect 0 "" host_on 2 --timeout 30s node drain n1 --wait

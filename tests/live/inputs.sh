@@ -174,7 +174,7 @@ diagnosed "the deployment shop runs with an older content of /:files/shop/conf" 
 [[ $(blx doctor) != *"restart shop"* ]] || fail "the doctor advises a restart with the bad file"
 blx kv put /:files/shop/conf good
 blx deploy wait shop
-shop_has '.version == 4 and .rollout == "Complete" and .failure == "" and .outdated_inputs == []' || fail "the failure has stayed"
+shop_has '.version == 4 and .failure == "" and .outdated_inputs == []' || fail "the failure has stayed"
 
 echo "-- a rollback gets the earlier secret, also after a new key"
 "$BLIXARD" secret keygen "$dir/key" >/dev/null

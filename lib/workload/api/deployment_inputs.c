@@ -10,6 +10,20 @@
 
 /* ---- describing ----------------------------------------------------------------- */
 
+const char *blx__deployment_input_with(const struct blx__deployment *record, const char *flag)
+{
+	const char *path;
+	json_t *note;
+
+	json_object_foreach(blx__binding_sources(record), path, note)
+	{
+		if (json_is_true(json_object_get(note, flag))) {
+			return path;
+		}
+	}
+	return NULL;
+}
+
 /* NULL: out of memory. */
 static json_t *inputs_with(const struct blx__deployment *record, const char *flag)
 {

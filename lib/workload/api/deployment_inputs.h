@@ -7,6 +7,9 @@
 
 #include <blixard/client.h>
 
+/* Returns the path of the first source whose note has the flag, borrowed; NULL: there is none. */
+const char *blx__deployment_input_with(const struct blx__deployment *record, const char *flag);
+
 /* Adds outdated_inputs, missing_inputs and unkept_inputs to a status, and takes that. NULL: status
  * is NULL, or out of memory. */
 json_t *blx__deployment_add_inputs(const struct blx__deployment *record, json_t *status);

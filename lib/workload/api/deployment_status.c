@@ -11,7 +11,6 @@
 #include "core/base/time.h"
 #include "store/kv/json.h"
 #include "store/record/deployment/copy.h"
-#include "store/record/deployment/revert.h"
 #include "store/record/deployment/serial.h"
 #include "store/record/table/value.h"
 #include "workload/api/deployment_inputs.h"
@@ -279,28 +278,6 @@ static bool lacks_copies(const struct status *status)
 	       (status->record.is_on_each_node ? 1 : (size_t)status->record.copies);
 }
 
-/* Returns the target, or the version that the leader has reverted by it. That failure is not over
- * while a copy still has other contents than the store. */
-static const struct blx__version *last_of_operator(const struct status *status)
-{
-	const struct blx__deployment *record = &status->record;
-	const struct blx__version *target = blx__deployment_target(record);
-
-	return target->cause == BLX__CAUSE_REVERT && record->versions_count > 1 &&
-			       (blx__revert_failed_version(record) != NULL ||
-				       status->with_old_inputs > 0)
-		       ? target - 1
-		       : target;
-}
-
-static bool has_outlived_failure(const struct status *status)
-{
-	const struct blx__version *target = blx__deployment_target(&status->record);
-
-	return target->cause == BLX__CAUSE_REVERT && status->record.versions_count > 1 &&
-	       last_of_operator(status) == target;
-}
-
 static const char *rollout_of(const struct status *status)
 {
 	const struct blx__deployment *record = &status->record;
@@ -316,7 +293,7 @@ static const char *rollout_of(const struct status *status)
 		return "Paused";
 	}
 	if (target->state == BLX__VERSION_COMPLETE && !lacks_copies(status)) {
-		return last_of_operator(status) != target ? "Reverted" : "Complete";
+		return target->cause == BLX__CAUSE_REVERT ? "Reverted" : "Complete";
 	}
 	if (target->state != BLX__VERSION_COMPLETE && target->cause == BLX__CAUSE_REVERT) {
 		return "Reverting";
@@ -328,6 +305,47 @@ static const char *rollout_of(const struct status *status)
 		return "AwaitingProgram";
 	}
 	return record->waits_for == BLX__WAITS_FOR_PROMOTION ? "AwaitingPromotion" : "Progressing";
+}
+
+static bool has_fields_of(const struct blx__version *version, const struct blx__version *other)
+{
+	const char *field;
+	json_t *value;
+
+	json_object_foreach(other->template, field, value)
+	{
+		if (!blx__template_field_is_serial(field) &&
+			!json_equal(value, json_object_get(version->template, field))) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* A version that has only changed contents was reverted. If all copies have the current contents
+ * again, these work, and that failure is over. */
+static bool has_outlived_failure(const struct status *status)
+{
+	const struct blx__deployment *record = &status->record;
+	const struct blx__version *target = blx__deployment_target(record);
+
+	return target->cause == BLX__CAUSE_REVERT && record->versions_count > 1 &&
+	       target[-1].cause == BLX__CAUSE_INPUTS && target->state == BLX__VERSION_COMPLETE &&
+	       has_fields_of(target, target - 1) && has_fields_of(target - 1, target) &&
+	       status->with_old_inputs == 0 &&
+	       blx__deployment_input_with(record, BLX__SOURCE_OUTDATED) == NULL;
+}
+
+/* Returns the target, or the version that the leader has reverted by it. */
+static const struct blx__version *last_of_operator(const struct status *status)
+{
+	const struct blx__deployment *record = &status->record;
+	const struct blx__version *target = blx__deployment_target(record);
+
+	return target->cause == BLX__CAUSE_REVERT && record->versions_count > 1 &&
+			       !has_outlived_failure(status)
+		       ? target - 1
+		       : target;
 }
 
 static int vip_verdict(const struct status *status)

@@ -5,11 +5,9 @@
 #include "client/kit/change.h"
 #include "core/base/mem.h"
 #include "store/record/service/port_variables.h"
-#include "store/record/deployment/revert.h"
 #include "store/record/deployment/serial.h"
 #include "store/record/table/defined.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 /* ---- the record ----------------------------------------------------------------- */
@@ -63,26 +61,6 @@ static int compare(struct blx__edit *edit, const struct blx__deployment *before,
 	return rv;
 }
 
-/* The acceptance of a revert changes no field, but a plan must have each of its writes. */
-static int compare_failure(struct blx__edit *edit, const struct blx__deployment *before,
-	const struct blx__deployment *after, blx_error *error)
-{
-	json_t *from;
-	int rv;
-
-	if (before->root == NULL || !blx__revert_awaits_acceptance(before) ||
-		blx__revert_awaits_acceptance(after) ||
-		blx__deployment_target(before)->version != blx__deployment_target(after)->version) {
-		return 0;
-	}
-	from = json_sprintf(
-		"version %" PRId64 " was reverted", blx__deployment_target(before)[-1].version);
-	rv = from != NULL ? blx__edit_note(edit, "failure", from, NULL, error)
-			  : blx__edit_no_memory(error);
-	json_decref(from);
-	return rv;
-}
-
 /* Refuses what the store would refuse. */
 static int conclude(struct blx__edit *edit, struct blx__deployment_edit *change, blx_error *error)
 {
@@ -117,9 +95,6 @@ static int conclude(struct blx__edit *edit, struct blx__deployment_edit *change,
 	}
 	if (rv == 0) {
 		rv = compare(edit, &change->before, after, error);
-	}
-	if (rv == 0) {
-		rv = compare_failure(edit, &change->before, after, error);
 	}
 	blx__deployment_finish(after);
 	return rv;
@@ -176,8 +151,7 @@ static json_t *template_of(int kind, const void *record, const json_t *previous)
 	return template;
 }
 
-/* Adds a version, unless the service or VM is as the last one has it. If that one is a revert,
- * the operator now wants it. */
+/* Adds a version, unless the service or VM is as the last one has it. */
 static int take_record(
 	struct blx__deployment_edit *edit, int kind, const void *record, blx_error *error)
 {
@@ -188,15 +162,13 @@ static int take_record(
 		.template = template_of(kind, record, previous)};
 	int rv = 0;
 
-	if (next.template == NULL) {
-		rv = BLX_ENOMEM;
-	} else if (!json_equal(next.template, previous)) {
-		rv = blx__deployment_add_version(edit->after, &next);
-	} else if (blx__revert_awaits_acceptance(&edit->before)) {
-		rv = blx__revert_accept(edit->after);
+	if (next.template == NULL ||
+		(!json_equal(next.template, previous) &&
+			blx__deployment_add_version(edit->after, &next) != 0)) {
+		rv = blx__edit_no_memory(error);
 	}
 	json_decref(next.template);
-	return rv == 0 ? 0 : blx__edit_no_memory(error);
+	return rv;
 }
 
 /* Leaves out what would only make equal definitions differ. */

@@ -85,10 +85,6 @@ one stop --wait >/dev/null
 one rm >/dev/null
 
 mv "$dir/good.tar.gz" "$dir/app.tar.gz"
-before=$(pids)
-expect 0 "was reverted" apply --wait
-[[ $(host_on 1 ls) != *Reverted* ]] || fail "the failure has outlasted the good version"
-[ "$(pids)" = "$before" ] || fail "the version that runs has replaced its copies"
 for i in 1 2; do
 	host_in "$i" sh -c 'mv /var/lib/blixard-programs /var/lib/lost && systemctl restart blixard.service'
 	host_ready "$i"

@@ -36,20 +36,4 @@ static inline json_t *blx__binding_sources(const struct blx__deployment *deploym
 	return json_object_get(json_object_get(deployment->root, BLX__BINDING), "sources");
 }
 
-/* Returns the path of the first source whose note has the flag, borrowed; NULL: there is none. */
-static inline const char *blx__deployment_input_with(
-	const struct blx__deployment *record, const char *flag)
-{
-	const char *path;
-	json_t *note;
-
-	json_object_foreach(blx__binding_sources(record), path, note)
-	{
-		if (json_is_true(json_object_get(note, flag))) {
-			return path;
-		}
-	}
-	return NULL;
-}
-
 #endif

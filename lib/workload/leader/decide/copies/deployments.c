@@ -8,7 +8,6 @@
 #include "workload/leader/decide/scene/scene_index.h"
 #include "store/kv/path.h"
 #include "store/record/deployment/copy.h"
-#include "store/record/deployment/revert.h"
 #include "store/record/table/defined.h"
 #include "store/record/input/inputs.h"
 #include "store/record/input/secret.h"
@@ -162,9 +161,8 @@ static void note_figures(const struct blx__copies *copies)
 
 	copies->entry->wanted = target != NULL ? wanted : 0;
 	copies->entry->is_waiting = copies->waits_for != BLX__WAITS_FOR_NOTHING;
-	copies->entry->has_failed =
-		target != NULL && (target->state == BLX__VERSION_FAILED ||
-					  blx__revert_failed_version(record) != NULL);
+	copies->entry->has_failed = target != NULL && (target->state == BLX__VERSION_FAILED ||
+							      target->cause == BLX__CAUSE_REVERT);
 }
 
 /* The deadline restarts with another version or deadline, a promotion, a pause, a stop, and a try
