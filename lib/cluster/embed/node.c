@@ -313,8 +313,9 @@ int blx_node_state_get(blx_node *node, blx_node_state *ret_state)
 	state.is_leader = view.is_leader;
 	state.is_caught_up = view.is_caught_up;
 	state.is_failed = view.is_failed;
-	state.is_removed = view.is_removed;
-	state.is_ready = blx__api_node_runs(node) && blx__node_lack(node->node) == NULL;
+	state.is_removed = view.is_removed || node->has_left;
+	state.is_ready =
+		blx__api_node_runs(node) && !state.is_removed && blx__node_lack(node->node) == NULL;
 	BLX__OUT(ret_state, &state);
 	return 0;
 }

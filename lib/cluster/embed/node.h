@@ -36,6 +36,7 @@ struct blx_node {
 	struct blx__node *node; /* owned */
 	blx_client *client;     /* owned */
 	bool host_loop;
+	atomic_bool has_left; /* blx_node_leave() has succeeded; the member learns that later */
 	struct blx__root_drop root_drop;
 	/* value of blx__forks() at creation; if it has changed, the node is unusable */
 	unsigned forks;

@@ -33,6 +33,7 @@ static int check_ready(struct blx__await *await, blx_error *error)
 	struct blx__node_view view;
 
 	blx__node_view(node->node, &view);
+	view.is_removed = view.is_removed || node->has_left;
 	if (rv != 0 || (lack == NULL && !view.is_removed)) {
 		return rv;
 	}
@@ -66,6 +67,10 @@ int blx_node_leave(blx_node *node, const blx_leave_opts *opts, blx_error *error)
 
 	int rv = check_running(node, "leave", error);
 
-	return rv != 0 ? rv
-		       : blx__leave(node->client, opts, blx__node_drain_calls(node->node), error);
+	rv = rv != 0 ? rv
+		     : blx__leave(node->client, opts, blx__node_drain_calls(node->node), error);
+	if (rv == 0) {
+		node->has_left = true;
+	}
+	return rv;
 }

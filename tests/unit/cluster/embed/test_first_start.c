@@ -410,6 +410,17 @@ Test(first_start, joins_only_with_an_address_at_which_it_can_listen, .init = beg
 	blx_free(token);
 }
 
+static bool has_learnt_of_removal(const struct member *member)
+{
+	char *status = NULL;
+	bool has;
+
+	OK(blx_status(blx_node_client(member->node), READY_MS, &status, &error));
+	has = strstr(status, "\"removed\"") != NULL;
+	blx_free(status);
+	return has;
+}
+
 Test(first_start, learns_of_its_removal_from_the_only_other_voter, .init = begin, .fini = end)
 {
 	blx_leave_opts leave = {.size = sizeof leave, .timeout_ms = READY_MS};
@@ -417,11 +428,13 @@ Test(first_start, learns_of_its_removal_from_the_only_other_voter, .init = begin
 	char *token = bootstrap_and_join();
 
 	OK(blx_node_leave(b.node, &leave, &error));
-	for (int ms = 0; ms < READY_MS && !state.is_removed; ms += 10) {
-		(void)poll(NULL, 0, 10); /* between two polls */
-		OK(blx_node_state_get(b.node, &state));
-	}
+	OK(blx_node_state_get(b.node, &state));
+	cr_assert(state.is_removed && !state.is_ready);
 	cr_assert_eq(blx_node_ready_wait(b.node, 1, &error), BLX_EREMOVED, "%s", error.message);
+	for (int ms = 0; !has_learnt_of_removal(&b); ms += 10) {
+		cr_assert_lt(ms, READY_MS);
+		(void)poll(NULL, 0, 10); /* between two polls */
+	}
 	OK(blx_node_ready_wait(a.node, READY_MS, &error));
 
 	/* A program that embeds a member has no command. */
@@ -554,13 +567,17 @@ Test(first_start, has_its_watermark_before_it_runs, .init = begin, .fini = end)
 	(void)snprintf(path, sizeof path, "%s", scratch_path(&scratch, "disk/watermark"));
 	a.opts.watermark_path = path;
 	a.opts.flags = BLX_NODE_BOOTSTRAP;
-	OK(create(&a)); /* as in release 0.3, a watermark that cannot be written is a warning */
-	stop(&a);
-	cr_assert_eq(scratch_remove(a.dir), 0);
+	assert_refused(&a, BLX_ENOENT, "cannot write the watermark");
+	cr_assert_neq(access(a.dir, F_OK), 0);
 	cr_assert_eq(mkdir(scratch_path(&scratch, "disk"), 0700), 0);
 	OK(create(&a));
 	cr_assert(scratch_has(&scratch, "disk/watermark"));
 	stop(&a);
+
+	a.opts.watermark_path = scratch_path(&scratch, "unmounted/watermark");
+	OK(create(&a)); /* a member that exists only warns */
+	stop(&a);
+	a.opts.watermark_path = path;
 
 	cr_assert_eq(unlink(scratch_path(&scratch, "a/member.json")), 0);
 	scratch_write(&scratch, "a/known", "", 0);
@@ -570,6 +587,21 @@ Test(first_start, has_its_watermark_before_it_runs, .init = begin, .fini = end)
 	a.opts.flags = 0;
 	a.opts.bundle = "a copy";
 	assert_refused(&a, BLX_ECLUSTER, "shows an earlier member");
+}
+
+static void count_inside(int level, const char *component, const char *message, void *data)
+{
+	warnings += strstr(message, "is inside the data directory") != NULL;
+}
+
+Test(first_start, warns_of_a_watermark_inside_the_directory, .init = begin, .fini = end)
+{
+	blx_log_set(BLX_LOG_WARN, count_inside, NULL);
+	warnings = 0;
+	a.opts.watermark_path = scratch_path(&scratch, "a/../a/watermark");
+	a.opts.flags = BLX_NODE_BOOTSTRAP;
+	OK(create(&a));
+	cr_assert_eq(warnings, 1);
 }
 
 Test(first_start, takes_the_socket_of_a_crash_for_a_sign_but_joins, .init = begin, .fini = end)
