@@ -110,6 +110,12 @@ static const char *do_restore(struct sim_stage *stage, struct sim_member *member
 	return "";
 }
 
+/* A start that may be refused. */
+static const char *do_start(struct sim_stage *stage, struct sim_member *member)
+{
+	return sim_member_start(member) ? "ok" : "it refuses to start";
+}
+
 /* The member may diverge. The checks of one log and of equal states would end the story. */
 static const char *do_doom(struct sim_stage *stage, struct sim_member *member)
 {
@@ -182,18 +188,17 @@ static const char *do_aside(struct sim_stage *stage, struct sim_member *member)
 	return text;
 }
 
-/* Lists the values that a recovery from the directory of this stopped member would have. */
-static const char *do_recover(struct sim_stage *stage, struct sim_member *member)
+/* Lists the values that a recovery from these directories on the member's disk would have. */
+static const char *recover(struct sim_member *member, const char *const *paths, size_t count)
 {
 	static char text[128];
-	const char *path = "/blixard";
 	const struct blx__item *item;
 	struct blx__sources *sources;
 	struct blx__cursor cursor;
 	int rv;
 
 	sim_env_enter(&member->env, true);
-	rv = blx__sources_read(&member->env.env, &path, 1, false, &sources, NULL);
+	rv = blx__sources_read(&member->env.env, paths, count, false, &sources, NULL);
 	sim_env_leave(&member->env);
 	if (rv != 0) {
 		return blx_strerror(rv);
@@ -211,6 +216,39 @@ static const char *do_recover(struct sim_stage *stage, struct sim_member *member
 		}
 	}
 	blx__sources_destroy(sources);
+	return text;
+}
+
+/* From the directory of this stopped member. */
+static const char *do_recover(struct sim_stage *stage, struct sim_member *member)
+{
+	return recover(member, &(const char *){"/blixard"}, 1);
+}
+
+/* From copies of all directories, with this member's as the first. */
+static const char *do_gather(struct sim_stage *stage, struct sim_member *member)
+{
+	struct sim_inode *root = member->env.disk.root;
+	unsigned count = stage->cluster.count;
+	const char *paths[SIM_HOSTS_MAX] = {NULL};
+	char names[SIM_HOSTS_MAX][4];
+	const char *text;
+
+	for (unsigned i = 0; i < count; i++) {
+		const struct sim_member *from =
+			&stage->cluster.members[(member->number + i) % count];
+		struct sim_inode *copy =
+			sim_inode_copy(sim_inode_find(from->env.disk.root, "/blixard"));
+
+		(void)snprintf(names[i], sizeof names[i], "/%c", from->name[0]);
+		paths[i] = names[i];
+		sim_inode_link(root, names[i] + 1, copy);
+		sim_inode_unref(copy);
+	}
+	text = recover(member, paths, count);
+	for (unsigned i = 0; i < count; i++) {
+		sim_inode_unlink(root, names[i] + 1);
+	}
 	return text;
 }
 
@@ -262,7 +300,7 @@ static const struct {
 	{"alerts", do_alerts}, {"serves", do_serves}, {"agree", do_agree}, {"fill", do_fill},
 	{"crowd", do_crowd}, {"slow", do_slow}, {"scratch", do_scratch}, {"installs", do_installs},
 	{"overdue", do_overdue}, {"fetches", do_fetches}, {"free", do_free}, {"aside", do_aside},
-	{"recover", do_recover}};
+	{"recover", do_recover}, {"gather", do_gather}, {"start", do_start}};
 
 const char *sim_stage_disk(struct sim_stage *stage, const char *verb, struct sim_member *member)
 {

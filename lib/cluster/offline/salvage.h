@@ -48,6 +48,7 @@ struct blx__salvage {
 	 * had this state. Owned; otherwise NULL. */
 	struct blx__image *with_holes;
 	struct blx__voters voters; /* of the last configuration in the log */
+	uint64_t conf_index;       /* of that configuration */
 	/* The newest entry that the member has had, even in a replica that it has dropped. */
 	struct blx__io_floor reached;
 	uint64_t snapshot_index; /* 0: no snapshot */

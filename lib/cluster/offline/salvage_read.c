@@ -262,8 +262,9 @@ static int read_log(struct reading *reading, struct blx__salvage *salvage, blx_e
 }
 
 /* Without a valid configuration there are no voters, so the replica never counts as complete. */
-static void read_voters(const struct reading *reading, struct blx__voters *voters)
+static void read_voters(const struct reading *reading, struct blx__salvage *salvage)
 {
+	struct blx__voters *voters = &salvage->voters;
 	const struct blx__wal_entry *entries = reading->log->entries;
 	size_t i = reading->log->count;
 
@@ -272,8 +273,10 @@ static void read_voters(const struct reading *reading, struct blx__voters *voter
 	}
 	if (i > 0 && entries[i - 1].index >= reading->meta.conf_index) {
 		(void)blx__voters_decode(entries[i - 1].data, entries[i - 1].len, voters);
+		salvage->conf_index = entries[i - 1].index;
 	} else if (reading->meta.conf_len > 0) {
 		(void)blx__voters_decode(reading->meta.conf, reading->meta.conf_len, voters);
+		salvage->conf_index = reading->meta.conf_index;
 	}
 }
 
@@ -312,7 +315,7 @@ static int replay(struct reading *reading, struct blx__salvage *salvage, blx_err
 	}
 	salvage->is_in_doubt =
 		blx__scavenged_is_in_doubt(dir->log, reading->group, salvage->snapshot_index);
-	read_voters(reading, &salvage->voters);
+	read_voters(reading, salvage);
 	rv = pin(reading, &salvage->image, error);
 	return rv == 0 && takes_rest ? apply_rest(reading, salvage, error) : rv;
 }

@@ -21,21 +21,27 @@ static bool is_above(struct blx__io_floor entry, const struct blx__image *image)
 		entry, blx__image_meta(image)->term, blx__image_meta(image)->index);
 }
 
-/* Takes over the replica, and returns whether it is the best. Logs that end with the same entry are
- * equal. */
-static bool offer(struct group *group, const struct member *member, struct blx__salvage *replica)
+static struct blx__io_floor last_of(const struct blx__image *image)
 {
-	const struct blx__image_meta *meta = blx__image_meta(replica->image);
+	return (struct blx__io_floor){
+		.term = blx__image_meta(image)->term, .index = blx__image_meta(image)->index};
+}
+
+/* Takes over the replica, and keeps it if it is the best. Those that are set aside come last. */
+static void offer(struct group *group, const struct member *member, struct blx__salvage *replica,
+	bool is_set_aside)
+{
+	struct blx__io_floor last = last_of(replica->image);
 
 	if (group->member == NULL ||
-		is_above((struct blx__io_floor){meta->term, meta->index}, group->best.image)) {
-		blx__salvage_finish(&group->best);
-		group->best = *replica;
-		group->member = member;
-		return true;
+		(is_set_aside == group->is_set_aside
+				? blx__sources_is_better(
+					  member, last, group->member, last_of(group->best.image))
+				: is_above(last, group->best.image))) {
+		blx__sources_take(group, member, replica, is_set_aside);
+	} else {
+		blx__salvage_finish(replica);
 	}
-	blx__salvage_finish(replica);
-	return false;
 }
 
 /* Another member may have what is damaged here. */
@@ -63,13 +69,11 @@ static int read_group(struct blx__sources *sources, struct member *member,
 	} else if (replica.image != NULL) {
 		member->has_replica[number] = !replica.is_in_doubt;
 		group->doubter = replica.is_in_doubt ? member : group->doubter;
-		if (offer(group, member, &replica)) {
-			const struct blx__image_meta *meta = blx__image_meta(group->best.image);
-
-			group->survivor = member;
-			group->survivor_last =
-				(struct blx__io_floor){.term = meta->term, .index = meta->index};
+		if (blx__history_init(&member->histories[number], dir->log, number, &replica) !=
+			0) {
+			rv = blx__error_set(error, BLX_ENOMEM, "recover: out of memory");
 		}
+		offer(group, member, &replica, false);
 	}
 	return rv;
 }
@@ -249,7 +253,7 @@ static void offer_set_aside(const char *name, unsigned number, void *data)
 	if (rv == 0) {
 		replica.snapshot_index = blx__image_meta(replica.image)->index;
 		replica.last_index = replica.upto_index = replica.snapshot_index;
-		group->is_set_aside = offer(group, search->member, &replica) || group->is_set_aside;
+		offer(group, search->member, &replica, true);
 		return;
 	}
 	blx__salvage_finish(&replica);
@@ -304,7 +308,7 @@ bool blx__sources_is_whole(const struct blx__sources *sources, unsigned number)
 {
 	const struct group *group = &sources->groups[number];
 
-	return !is_behind(group) && group->skipped == 0 &&
+	return !group->has_fork && !is_behind(group) && group->skipped == 0 &&
 	       2 * blx__sources_voters_read(sources, number) > group->best.voters.count;
 }
 
@@ -391,6 +395,9 @@ static void say_losses(struct blx__sources *sources)
 	const struct blx__image *system = sources->groups[BLX__SYSTEM_GROUP].best.image;
 	unsigned i;
 
+	for (i = 0; i < BLX__GROUPS_MAX; i++) {
+		blx__sources_say_forks(sources, i);
+	}
 	for (i = 0; i < BLX__GROUPS_MAX && (sources->is_folded || sources->has_damaged_log); i++) {
 		say_losses_of(sources, i);
 	}
@@ -460,6 +467,9 @@ int blx__sources_read(struct blx__env *env, const char *const *paths, size_t cou
 	for (i = 0; rv == 0 && i < count; i++) {
 		rv = read_path(sources, paths[i], error);
 	}
+	for (unsigned number = 0; rv == 0 && number < BLX__GROUPS_MAX; number++) {
+		rv = blx__sources_compare(sources, number, error);
+	}
 	rv = rv != 0 ? rv : read_set_aside(sources, error);
 	rv = rv != 0 ? rv : fold(sources, error);
 	if (rv != 0) {
@@ -479,6 +489,9 @@ void blx__sources_destroy(struct blx__sources *sources)
 	}
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
 		blx__salvage_finish(&sources->groups[i].best);
+		for (size_t j = 0; j < sources->count; j++) {
+			blx__history_finish(&sources->members[j].histories[i]);
+		}
 	}
 	blx__image_unref(sources->image);
 	blx__image_unref(sources->saved);

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What sources.c has read, for sources_plan.c. */
+/* What sources.c has read, for sources_fork.c and sources_plan.c. */
 #ifndef BLX_OFFLINE_SOURCES_IMPL_H
 #define BLX_OFFLINE_SOURCES_IMPL_H
 
 #include "cluster/offline/fold.h"
+#include "cluster/offline/history.h"
 #include "cluster/offline/sources.h"
 #include "cluster/snapshot/snapshot.h"
 
@@ -11,6 +12,8 @@ struct member {
 	const char *path; /* borrowed */
 	struct blx__identity identity;
 	bool has_replica[BLX__GROUPS_MAX]; /* and it is known how far that had got */
+	struct blx__history histories[BLX__GROUPS_MAX];
+	bool has_forked[BLX__GROUPS_MAX]; /* the best replica lacks what this one has committed */
 };
 
 struct group {
@@ -18,6 +21,7 @@ struct group {
 	const struct member *member;  /* that has it; NULL: none has a replica */
 	struct blx__io_floor reached; /* the newest entry that any member has had */
 	const struct member *doubter; /* whose damaged log may have had more; NULL: none */
+	bool has_fork;                /* see has_forked */
 	bool is_set_aside;            /* best is from before a rebuild, and has no voters */
 	uint64_t skipped;             /* the number of entries in the holes of best.image */
 
@@ -43,6 +47,22 @@ struct blx__sources {
 	size_t count;
 	struct member members[];
 };
+
+/* Returns whether the log of a is newer than that of b. The id decides between logs that end with
+ * the same entry, so that the order of the sources does not. */
+bool blx__sources_is_better(const struct member *a, struct blx__io_floor a_last,
+	const struct member *b, struct blx__io_floor b_last);
+
+/* Takes over the replica as the group's best. */
+void blx__sources_take(struct group *group, const struct member *member,
+	struct blx__salvage *replica, bool is_set_aside);
+
+/* Call when all directories are read. Replaces a best replica that has old voters, and notes forks.
+ */
+int blx__sources_compare(struct blx__sources *sources, unsigned number, blx_error *error);
+
+/* Adds the forks of the group to the losses. */
+void blx__sources_say_forks(struct blx__sources *sources, unsigned number);
 
 /* Returns how many voters of the group have given a replica. */
 unsigned blx__sources_voters_read(const struct blx__sources *sources, unsigned number);

@@ -88,9 +88,11 @@ static void say_groups(const struct blx__sources *sources, struct blx__buf *buf)
 			i, group->member->identity.name, blx__image_meta(group->best.image)->index,
 			blx__image_meta(group->best.image)->term,
 			blx__sources_voters_read(sources, i), group->best.voters.count,
-			blx__sources_is_whole(sources, i) ? "complete" : "may be behind");
+			group->has_fork                     ? "the directories have forked"
+			: blx__sources_is_whole(sources, i) ? "complete"
+							    : "may be behind");
 		say_damaged(&group->best, buf);
-		are_whole = are_whole && blx__sources_is_whole(sources, i);
+		are_whole = are_whole && (group->has_fork || blx__sources_is_whole(sources, i));
 	}
 	blx__say(buf, "  Writes that were never acknowledged may be included.\n");
 	if (!are_whole) {

@@ -248,6 +248,10 @@ static int read_mark(struct scan *scan)
 	memcpy(mark.cluster_id, scan->log->cluster_id, sizeof mark.cluster_id);
 	scan->log->has_mark = blx__wal_mark_read(&mark, scan->files, scan->dir, &why) == 0;
 	scan->mark = scan->log->has_mark ? mark.lsn : 0;
+	for (unsigned i = 0; scan->log->has_mark && i < BLX__GROUPS_MAX; i++) {
+		scan->log->groups[i].commit_index = mark.commits[i].index;
+		scan->log->groups[i].commit_term = mark.commits[i].term;
+	}
 	blx__wal_mark_finish(&mark);
 	return why.code == BLX_ECLUSTER ? 0 : unless_lost(scan, &why);
 }

@@ -28,6 +28,10 @@ struct blx__scavenged_group {
 	/* Only its snapshot is set: that of the last record of one that was read. */
 	struct blx__wal_group known;
 
+	/* The entry that the mark names as committed. Index 0: none. */
+	uint64_t commit_index;
+	uint64_t commit_term;
+
 	uint64_t lost_before; /* records that were lost when the end of this log was last known */
 	/* The last entry that follows lost records and begins a term. These may have replaced the
 	 * entries before it. 0: none. */
