@@ -8,7 +8,9 @@
 #include "core/base/log.h"
 #include "core/base/mem.h"
 
-#define CRC_AT (BLX__WATERMARK_SIZE - 4)
+#include <inttypes.h>
+
+#define VOTERS_AT BLX__WATERMARK_SIZE_V5
 
 static int bytes_read(
 	const struct blx__watermark *watermark, uint8_t *ret_bytes, size_t size, size_t *ret_len)
@@ -24,13 +26,24 @@ static int bytes_read(
 	return rv;
 }
 
+/* Returns whether len bytes were read, and end with their checksum. */
+static bool is_intact(const struct blx__watermark *watermark, size_t len)
+{
+	return watermark->len >= len && blx__load_u32(watermark->bytes + len - 4) ==
+						blx__crc32c(0, watermark->bytes, len - 4);
+}
+
+static void bytes_seal(struct blx__watermark *watermark, size_t len)
+{
+	blx__store_u32(watermark->bytes + len - 4, blx__crc32c(0, watermark->bytes, len - 4));
+	watermark->len = len;
+}
+
 static bool file_read(struct blx__watermark *watermark)
 {
-	size_t len = 0;
-	int rv = bytes_read(watermark, watermark->bytes, sizeof watermark->bytes, &len);
+	int rv = bytes_read(watermark, watermark->bytes, sizeof watermark->bytes, &watermark->len);
 
-	return rv == 0 && len == sizeof watermark->bytes &&
-	       blx__load_u32(watermark->bytes + CRC_AT) == blx__crc32c(0, watermark->bytes, CRC_AT);
+	return rv == 0 && is_intact(watermark, BLX__WATERMARK_SIZE_V5);
 }
 
 static bool is_own(const struct blx__watermark *watermark)
@@ -62,9 +75,14 @@ int blx__watermark_open(
 		return BLX_ENOMEM;
 	}
 	if (file_read(watermark) && is_own(watermark)) {
+		bool has_voters = is_intact(watermark, BLX__WATERMARK_SIZE);
+
 		for (i = 0; i < BLX__GROUPS_MAX; i++) {
 			watermark->entries[i].term = blx__load_u64(watermark->bytes + 8 + 16 * i);
 			watermark->entries[i].index = blx__load_u64(watermark->bytes + 16 + 16 * i);
+			watermark->voters[i] =
+				has_voters ? blx__load_u32(watermark->bytes + VOTERS_AT + 4 * i)
+					   : 0;
 		}
 	}
 	return 0;
@@ -80,25 +98,53 @@ void blx__watermark_finish(struct blx__watermark *watermark)
 	blx__free(watermark->path);
 }
 
-/* The lost entry leaves the file, so that a restart accepts the loss. */
+/* The lost entry leaves the file, so that a restart accepts the loss, unless the voters
+ * have changed. */
 void blx__watermark_check(struct blx__watermark *watermark, struct blx__group *group)
 {
 	struct blx__io_floor *entry = &watermark->entries[group->info.number];
 
-	if (entry->index != 0 && blx__rollback_check(group, *entry, watermark->path, true)) {
-		*entry = (struct blx__io_floor){0};
+	if (entry->index == 0 || !blx__rollback_check(group, *entry, watermark->path, true)) {
+		return;
+	}
+	if (watermark->has_old_voters[group->info.number]) {
+		blx__log(BLX__LOG_WARN, "node",
+			"%s: the voters of group %u have changed since its disk's state, so no "
+			"restart accepts the loss; if no member has entry %" PRIu64
+			", run \"blixard recover\"",
+			group->info.identity->name, group->info.number, entry->index);
+		return;
+	}
+	*entry = (struct blx__io_floor){0};
+	watermark->is_due = true;
+}
+
+void blx__watermark_note(struct blx__watermark *watermark, struct blx__group *group)
+{
+	struct blx__io_floor durable = blx__rollback_durable(group);
+	unsigned number = group->info.number;
+	uint32_t voters;
+
+	if (watermark->path == NULL || durable.index < watermark->entries[number].index) {
+		return;
+	}
+	if (durable.index > watermark->entries[number].index) {
+		watermark->entries[number] = durable;
+		watermark->is_due = true;
+	}
+	voters = blx__watermark_digest(group);
+	if (voters != 0 && voters != watermark->voters[number]) {
+		watermark->voters[number] = voters;
 		watermark->is_due = true;
 	}
 }
 
-void blx__watermark_note(struct blx__watermark *watermark, const struct blx__group *group)
+void blx__watermark_note_voters(struct blx__watermark *watermark, struct blx__group *group)
 {
-	struct blx__io_floor durable = blx__rollback_durable(group);
+	uint32_t voters = watermark->path != NULL ? blx__watermark_digest(group) : 0;
 
-	if (watermark->path != NULL &&
-		durable.index > watermark->entries[group->info.number].index) {
-		watermark->entries[group->info.number] = durable;
-		watermark->is_due = true;
+	if (voters != 0 && voters != watermark->voters[group->info.number]) {
+		blx__watermark_note(watermark, group);
 	}
 }
 
@@ -110,7 +156,8 @@ static bool may_replace(struct blx__watermark *watermark)
 	size_t len = 0;
 	int rv = bytes_read(watermark, bytes, sizeof bytes, &len);
 
-	watermark->is_foreign = rv == 0 && len != 0 && len != BLX__WATERMARK_SIZE;
+	watermark->is_foreign =
+		rv == 0 && len != 0 && len != BLX__WATERMARK_SIZE && len != BLX__WATERMARK_SIZE_V5;
 	return rv == BLX_ENOENT || (rv == 0 && !watermark->is_foreign);
 }
 
@@ -136,8 +183,8 @@ static void write_run(struct blx__work *work)
 			files, watermark->path, flags, &watermark->file, &watermark->error);
 	}
 	if (watermark->file != NULL) {
-		(void)files->ops->write(watermark->file, watermark->bytes, sizeof watermark->bytes,
-			0, &watermark->error);
+		(void)files->ops->write(
+			watermark->file, watermark->bytes, watermark->len, 0, &watermark->error);
 	}
 }
 
@@ -157,6 +204,7 @@ static void on_written(struct blx__work *work)
 
 bool blx__watermark_flush(struct blx__watermark *watermark)
 {
+	bool has_voters = false;
 	size_t i;
 
 	if (watermark->is_busy || !watermark->is_due) {
@@ -166,8 +214,13 @@ bool blx__watermark_flush(struct blx__watermark *watermark)
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
 		blx__store_u64(watermark->bytes + 8 + 16 * i, watermark->entries[i].term);
 		blx__store_u64(watermark->bytes + 16 + 16 * i, watermark->entries[i].index);
+		blx__store_u32(watermark->bytes + VOTERS_AT + 4 * i, watermark->voters[i]);
+		has_voters = has_voters || watermark->voters[i] != 0;
 	}
-	blx__store_u32(watermark->bytes + CRC_AT, blx__crc32c(0, watermark->bytes, CRC_AT));
+	bytes_seal(watermark, BLX__WATERMARK_SIZE_V5);
+	if (has_voters) {
+		bytes_seal(watermark, BLX__WATERMARK_SIZE);
+	}
 	watermark->is_due = false;
 	watermark->is_busy = true;
 	watermark->work =

@@ -5,7 +5,11 @@
  * such as a sole member.
  *
  * The file names only entries that are already durable. So it needs no sync, and one that is old,
- * torn, missing or of another member causes no alert. Loop thread only.
+ * torn, missing or of another member causes no alert.
+ *
+ * The file also has a digest of each group's voters. A log that lacks the file's entry and has
+ * other voters may find a majority among those, beside the real one. Such a replica never accepts
+ * its loss. If it would lead alone, the member does not start. Loop thread only.
  */
 #ifndef BLX_GROUP_WATERMARK_H
 #define BLX_GROUP_WATERMARK_H
@@ -20,21 +24,26 @@
 struct blx__group;
 
 /* The file: u64 instance of the data directory, u64 term and u64 index for each group, and u32
- * CRC-32C of all that. */
-#define BLX__WATERMARK_SIZE (8 + BLX__GROUPS_MAX * 16 + 4)
+ * CRC-32C of all that. From cluster version 6, a u32 digest of the voters follows for each group,
+ * and another CRC-32C of all before it. */
+#define BLX__WATERMARK_SIZE_V5 (8 + BLX__GROUPS_MAX * 16 + 4)
+#define BLX__WATERMARK_SIZE    (BLX__WATERMARK_SIZE_V5 + BLX__GROUPS_MAX * 4 + 4)
 
 /* Zeroed: there is none. */
 struct blx__watermark {
 	const struct blx__group *system; /* borrowed */
 	char *path;                      /* owned; NULL: the member has no watermark */
 	struct blx__io_floor entries[BLX__GROUPS_MAX];
-	bool is_due;    /* the file lacks some of the entries */
-	bool is_warned; /* of a failed write */
-	bool is_busy;   /* a worker has the following */
+	uint32_t voters[BLX__GROUPS_MAX];     /* digests; 0: unknown */
+	bool has_old_voters[BLX__GROUPS_MAX]; /* the log had, when the member was opened */
+	bool is_due;                          /* the file lacks some of the entries */
+	bool is_warned;                       /* of a failed write */
+	bool is_busy;                         /* a worker has the following */
 	struct blx__work work;
 	struct blx__file *file; /* owned; NULL: not made yet */
 	bool is_foreign; /* the path had another kind of file, and is used only once it is free */
 	uint8_t bytes[BLX__WATERMARK_SIZE];
+	size_t len; /* of the bytes */
 	blx_error error;
 };
 
@@ -43,11 +52,22 @@ int blx__watermark_open(
 	struct blx__watermark *watermark, const struct blx__group *system, const char *path);
 void blx__watermark_finish(struct blx__watermark *watermark);
 
+/* In watermark_voters.c: compares the voters in the log with the file. Call when the log is open,
+ * before its groups are taken. BLX_ECLUSTER: a replica would lead alone by old voters. */
+int blx__watermark_check_voters(struct blx__watermark *watermark, blx_error *error);
+
+/* Likewise: returns the digest of the committed voters. 0: they are unknown, or the cluster version
+ * is below 6. */
+uint32_t blx__watermark_digest(struct blx__group *group);
+
 /* Compares the log of a replica that has just started with the file. */
 void blx__watermark_check(struct blx__watermark *watermark, struct blx__group *group);
 
 /* Takes the replica's newest receipt. */
-void blx__watermark_note(struct blx__watermark *watermark, const struct blx__group *group);
+void blx__watermark_note(struct blx__watermark *watermark, struct blx__group *group);
+
+/* The same, but only if the voters have changed. */
+void blx__watermark_note_voters(struct blx__watermark *watermark, struct blx__group *group);
 
 /* Begins to write the file if it is out of date. Returns whether nothing is left to write. */
 bool blx__watermark_flush(struct blx__watermark *watermark);

@@ -243,6 +243,9 @@ static int node_open(struct blx__node *node, blx_error *error)
 		rv = blx__group_open_log(node->group, node->known, error);
 	}
 	if (rv == 0) {
+		rv = blx__watermark_check_voters(&node->integrity.watermark, error);
+	}
+	if (rv == 0) {
 		rv = open_snapshots(node, error);
 	}
 	if (rv == 0) {

@@ -49,7 +49,7 @@ void blx__integrity_stop(struct blx__integrity *integrity)
 	unsigned i;
 
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
-		const struct blx__group *group = running_group(integrity, i);
+		struct blx__group *group = running_group(integrity, i);
 
 		if (group != NULL) {
 			blx__watermark_note(&integrity->watermark, group);
@@ -65,9 +65,14 @@ bool blx__integrity_drain(struct blx__integrity *integrity)
 void blx__integrity_tick(struct blx__integrity *integrity)
 {
 	uint64_t now = blx__group_now_ns(integrity->shards->system);
+	struct blx__group *system = running_group(integrity, BLX__SYSTEM_GROUP);
 	unsigned i;
 
 	if (now < integrity->due_ns) {
+		if (system != NULL) { /* new voters do not wait for the interval */
+			blx__watermark_note_voters(&integrity->watermark, system);
+			(void)blx__watermark_flush(&integrity->watermark);
+		}
 		return;
 	}
 	integrity->due_ns = now + blx__shards_timeout_ns(integrity->shards);

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The voters in the watermark. The log is read before raft starts, because a sole voter leads at
+ * once, and a member that is refused must leave its directory as it is. */
+#include "cluster/group/impl.h"
+#include "cluster/group/version.h"
+#include "cluster/group/watermark.h"
+#include "cluster/raft/voters.h"
+#include "cluster/wal/peek.h"
+#include "core/base/codec.h"
+#include "core/base/crc32c.h"
+
+/* The cluster version. Older releases take a longer file for another kind of file. */
+#define FORMAT_VOTERS 6
+
+/* Never returns 0. */
+static uint32_t digest_add(uint32_t digest, uint64_t id)
+{
+	uint8_t bytes[8];
+
+	blx__store_u64(bytes, id);
+	digest = blx__crc32c(digest, bytes, sizeof bytes);
+	return digest != 0 ? digest : 1;
+}
+
+uint32_t blx__watermark_digest(struct blx__group *group)
+{
+	const struct blx__members *members = blx__group_committed(group);
+	uint32_t digest = 0;
+
+	for (unsigned i = 0; i < members->count; i++) {
+		if (members->list[i].role == BLX__VOTER) {
+			digest = digest_add(digest, members->list[i].id);
+		}
+	}
+	return blx__group_version(group) >= FORMAT_VOTERS ? digest : 0;
+}
+
+static bool log_lacks(const struct blx__wal_state *log, struct blx__io_floor entry)
+{
+	if (entry.index <= log->snapshot_index || entry.index < log->first_index) {
+		return false;
+	}
+	return entry.index - log->first_index >= log->count ||
+	       (entry.term != 0 && log->entries[entry.index - log->first_index].term != entry.term);
+}
+
+/* Leaves the voters as they are if the log has no valid configuration. */
+static void log_voters(const struct blx__wal_state *log, const struct blx__io_snapshot_meta *meta,
+	struct blx__voters *voters)
+{
+	size_t i = log->count;
+
+	while (i > 0 && log->entries[i - 1].type != BLX__RAFT_ENTRY_CHANGE) {
+		i--;
+	}
+	if (i > 0 && log->entries[i - 1].index >= meta->conf_index) {
+		(void)blx__voters_decode(log->entries[i - 1].data, log->entries[i - 1].len, voters);
+	} else if (meta->conf_len > 0) {
+		(void)blx__voters_decode(meta->conf, meta->conf_len, voters);
+	}
+}
+
+static int check_group(struct blx__watermark *watermark, unsigned number, blx_error *error)
+{
+	const struct blx__group_info *info = &watermark->system->info;
+	struct blx__wal_state log = blx__wal_state_peek(info->wal, number);
+	struct blx__io_floor entry = watermark->entries[number];
+	struct blx__io_snapshot_meta meta = {.conf_index = 0};
+	struct blx__voters voters = {.count = 0};
+	uint32_t digest = 0;
+
+	if (log.has_snapshot &&
+		blx__io_snapshot_meta_get(log.snapshot_meta, log.snapshot_meta_len, &meta) != 0) {
+		return 0; /* the start of the replica reports that */
+	}
+	if (entry.index <= meta.floor.index || !log_lacks(&log, entry)) {
+		return 0;
+	}
+	log_voters(&log, &meta, &voters);
+	for (unsigned i = 0; i < voters.count; i++) {
+		digest = digest_add(digest, voters.ids[i]);
+	}
+	watermark->has_old_voters[number] = digest != watermark->voters[number];
+	if (!watermark->has_old_voters[number] || voters.count != 1 ||
+		voters.ids[0] != info->identity->id) {
+		return 0;
+	}
+	return blx__error_set(error, BLX_ECLUSTER,
+		"open %.50s: the watermark shows that it is an old copy, from before other voters "
+		"joined. Put the newer directory back; or remove the member, and join with an "
+		"empty directory; or, without a quorum, recover",
+		info->data_dir);
+}
+
+int blx__watermark_check_voters(struct blx__watermark *watermark, blx_error *error)
+{
+	int rv = 0;
+
+	for (unsigned i = 0; rv == 0 && i < BLX__GROUPS_MAX; i++) {
+		rv = watermark->voters[i] != 0 ? check_group(watermark, i, error) : 0;
+	}
+	return rv;
+}
