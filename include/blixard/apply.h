@@ -46,7 +46,8 @@ BLX_API int blx_apply_add_cluster(
 enum blx_apply_syntax { BLX_APPLY_YAML = 0, BLX_APPLY_JSON = 1 };
 
 /* Formats the desired state as one file. format is an enum blx_apply_syntax. *ret_text is borrowed
- * from apply until the next such call. BLX_ENOSYS: the library was built without libyaml. */
+ * from apply until the next such call. An entry whose "path" does not exist is formatted with that
+ * path. BLX_ENOSYS: the library was built without libyaml. */
 BLX_API int blx_apply_format(blx_apply *apply, int format, const char **ret_text, blx_error *error);
 
 /* Returns the name of setting number i of the files, in alphabetical order. NULL: there is none. */

@@ -127,7 +127,8 @@ BLX_API void blx_exec_opts_init(blx_exec_opts *opts);
  * Needs the rights "read" and "svc" at /:services/NAME, and "svc" at the service's secrets. The
  * node logs the subject and the command. BLX_EPERM also: the host's list has no line "exec" for the
  * unit and its user. BLX_ENOENT: there is no such service. BLX_ECONFLICT: it does not run, or has
- * stopped while the command ran. BLX_EIO: output_fd or error_fd cannot be written.
+ * stopped while the command ran. BLX_EIO: input_fd cannot be read, or output_fd or error_fd cannot
+ * be written.
  */
 BLX_API int blx_service_exec(blx_client *client, const char *name, const char *const *argv,
 	const blx_exec_opts *opts, int *ret_status, blx_error *error);
