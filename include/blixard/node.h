@@ -274,8 +274,8 @@ typedef struct blx_node_opts {
 	/* A small file outside of data_dir, in which the member notes how far its log goes. The
 	 * member logs an error and sets a metric if it is started with an older copy of data_dir.
 	 * The file also keeps a member that has lost data_dir from a bootstrap and from a bundle.
-	 * Both fail if they cannot write it. NULL: none; only other members can then reveal these
-	 * mistakes. */
+	 * A member that cannot write it logs a warning. NULL: none; only other members can then
+	 * reveal these mistakes. */
 	const char *watermark_path;
 	/* With BLX_NODE_SERVICES: the TCP ports at which this host receives live migrations of VMs,
 	 * as "FIRST-LAST". A migration takes one, or two if it copies disks. NULL:

@@ -13,7 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 /* More than twice the longest pause between two dials of a member. */
 #define LISTEN_MS 2500
@@ -52,77 +51,39 @@ static int check_absent(
 	return refuse(opts, sign, error);
 }
 
-/* Returns the directory of the file, which the caller frees. NULL: out of memory. */
-static char *dir_of(const char *path)
+/* Both directories must exist. */
+static bool is_inside(const char *dir, const char *outer_dir)
 {
-	const char *slash = strrchr(path, '/');
+	BLX__CLEANUP_FREE char *inner = blx__malloc(PATH_MAX);
+	BLX__CLEANUP_FREE char *outer = blx__malloc(PATH_MAX);
 
-	return slash != NULL ? blx__strndup(path, (size_t)(slash - path) + 1) : blx__strdup(".");
-}
-
-static int refuse_watermark(const blx_node_opts *opts, int code, blx_error *error)
-{
-	return blx__error_set(error, code,
-		"bootstrap in %.40s: cannot write the watermark %.80s: %s; create its directory, "
-		"or correct watermark_path",
-		opts->data_dir, opts->watermark_path, blx_strerror(code));
-}
-
-/* The data directory must exist. */
-static bool is_inside(const blx_node_opts *opts)
-{
-	BLX__CLEANUP_FREE char *dir = dir_of(opts->watermark_path);
-	BLX__CLEANUP_FREE char *own = blx__malloc(PATH_MAX);
-	BLX__CLEANUP_FREE char *data = blx__malloc(PATH_MAX);
-
-	if (dir == NULL || own == NULL || data == NULL || realpath(dir, own) == NULL ||
-		realpath(opts->data_dir, data) == NULL) {
+	if (inner == NULL || outer == NULL || realpath(dir, inner) == NULL ||
+		realpath(outer_dir, outer) == NULL) {
 		return false;
 	}
-	return strncmp(own, data, strlen(data)) == 0 &&
-	       (own[strlen(data)] == '\0' || own[strlen(data)] == '/');
+	return strncmp(inner, outer, strlen(outer)) == 0 &&
+	       (inner[strlen(outer)] == '\0' || inner[strlen(outer)] == '/');
 }
 
-/* Tries a file beside the watermark, because a crash must not leave a sign without a member. */
-static int check_writable(const blx_node_opts *opts, blx_error *error)
+void blx__earlier_leave_sign(const blx_node_opts *opts)
 {
-	BLX__CLEANUP_FREE char *trial = blx__strjoin(opts->watermark_path, ".", "new");
-	bool is_dir_new;
-	int rv;
+	const char *path = opts->watermark_path;
+	const char *slash = path != NULL ? strrchr(path, '/') : NULL;
+	BLX__CLEANUP_FREE char *dir =
+		slash != NULL ? blx__strndup(path, (size_t)(slash - path) + 1) : blx__strdup(".");
 
-	if (trial == NULL) {
-		return out_of_memory(error);
+	if (path == NULL || dir == NULL) {
+		return;
 	}
-	is_dir_new = mkdir(opts->data_dir, 0700) == 0; /* the watermark may be in it */
-	(void)files->ops->remove(files, trial, NULL);
-	rv = blx__small_file_make(files, trial, "", NULL);
-	(void)files->ops->remove(files, trial, NULL);
-	if (rv == 0 && is_inside(opts)) {
+	if (blx__small_file_make(files, path, "", NULL) == 0) {
+		(void)files->ops->sync_dir(files, dir, NULL);
+	}
+	if (is_inside(dir, opts->data_dir)) {
 		blx__log(BLX__LOG_WARN, "node",
 			"the watermark %s is inside the data directory, and is lost or restored "
 			"with it: set watermark_path to a file outside",
-			opts->watermark_path);
+			path);
 	}
-	if (is_dir_new) {
-		(void)rmdir(opts->data_dir);
-	}
-	return rv != 0 ? refuse_watermark(opts, rv, error) : 0;
-}
-
-int blx__earlier_leave_sign(const blx_node_opts *opts, blx_error *error)
-{
-	BLX__CLEANUP_FREE char *dir = NULL;
-	int rv;
-
-	if (opts->watermark_path == NULL) {
-		return 0;
-	}
-	dir = dir_of(opts->watermark_path);
-	rv = dir != NULL ? blx__small_file_make(files, opts->watermark_path, "", NULL) : BLX_ENOMEM;
-	if (rv == 0) {
-		(void)files->ops->sync_dir(files, dir, NULL);
-	}
-	return rv != 0 && rv != BLX_EEXIST ? refuse_watermark(opts, rv, error) : 0;
 }
 
 /* ---- signs that pass ------------------------------------------------------------- */
@@ -185,9 +146,6 @@ int blx__earlier_check(const blx_node_opts *opts, blx_error *error)
 	}
 	rv = rv != 0 ? rv : blx__cut_off_check(files, opts->data_dir, error);
 	rv = rv != 0 ? rv : check_absent(opts, note, "its file " BLX__EARLIER_FILE, error);
-	if (rv == 0 && has_watermark) {
-		rv = check_writable(opts, error);
-	}
 	/* The other founders dial a member that has a bundle, also before its first start. */
 	if (rv == 0 && opts->bundle == NULL) {
 		rv = check_passing(opts, note, error);

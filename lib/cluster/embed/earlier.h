@@ -10,11 +10,11 @@
 #include <blixard/node.h>
 
 /* Call before a bootstrap or the use of a bundle. BLX_ECLUSTER: there is a sign. Also fails if the
- * directory cannot take a member, or if the watermark cannot be written. */
+ * directory cannot take a member. */
 int blx__earlier_check(const blx_node_opts *opts, blx_error *error);
 
 /* Makes an empty watermark durably, unless there is one. Call it when the directory is complete,
- * and before the member runs. */
-int blx__earlier_leave_sign(const blx_node_opts *opts, blx_error *error);
+ * and before the member runs. The member itself reports a watermark that it cannot write. */
+void blx__earlier_leave_sign(const blx_node_opts *opts);
 
 #endif

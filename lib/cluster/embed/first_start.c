@@ -76,13 +76,9 @@ static int init_from_bundle(const blx_node_opts *opts, blx_error *error)
 
 static int make_dir(const blx_node_opts *opts, blx_error *error)
 {
-	int rv;
-
-	if (opts->token != NULL) {
-		return join(opts, error);
-	}
-	rv = opts->bundle != NULL ? init_from_bundle(opts, error) : bootstrap(opts, error);
-	return rv != 0 ? rv : blx__earlier_leave_sign(opts, error);
+	return opts->token != NULL    ? join(opts, error)
+	       : opts->bundle != NULL ? init_from_bundle(opts, error)
+				      : bootstrap(opts, error);
 }
 
 /* ---- later starts ---------------------------------------------------------------- */
@@ -233,9 +229,8 @@ int blx__first_start(const blx_node_opts *opts, blx_error *error)
 	} else if (rv == BLX_ENOENT && ways == 1) {
 		rv = make_dir(opts, error);
 	}
-	/* A member that exists starts without its watermark too, and warns. */
 	if (rv == 0 && ways == 1) {
-		(void)blx__earlier_leave_sign(opts, NULL);
+		blx__earlier_leave_sign(opts);
 	}
 	return rv;
 }

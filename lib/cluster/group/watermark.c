@@ -196,8 +196,8 @@ static void on_written(struct blx__work *work)
 	if (watermark->error.code != 0 && !watermark->is_warned) {
 		watermark->is_warned = true;
 		blx__log(BLX__LOG_WARN, "node",
-			"%s: cannot write its watermark, and may not notice a restored data "
-			"directory: %s",
+			"%s: cannot write its watermark, and may not notice a lost or restored "
+			"data directory: %s",
 			watermark->system->info.identity->name, watermark->error.message);
 	}
 }

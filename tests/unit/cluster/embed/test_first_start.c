@@ -567,8 +567,9 @@ Test(first_start, has_its_watermark_before_it_runs, .init = begin, .fini = end)
 	(void)snprintf(path, sizeof path, "%s", scratch_path(&scratch, "disk/watermark"));
 	a.opts.watermark_path = path;
 	a.opts.flags = BLX_NODE_BOOTSTRAP;
-	assert_refused(&a, BLX_ENOENT, "cannot write the watermark");
-	cr_assert_neq(access(a.dir, F_OK), 0);
+	OK(create(&a)); /* as in release 0.3, a watermark that cannot be written is a warning */
+	stop(&a);
+	cr_assert_eq(scratch_remove(a.dir), 0);
 	cr_assert_eq(mkdir(scratch_path(&scratch, "disk"), 0700), 0);
 	OK(create(&a));
 	cr_assert(scratch_has(&scratch, "disk/watermark"));
