@@ -73,7 +73,7 @@ foreach name : [
     'list-change', 'job', 'job-after', 'job-failing', 'job-history', 'job-hosts', 'job-policies', 'job-units',
     'data-drbd', 'data-first-start', 'data-local', 'data-migration', 'data-replicated',
     'data-lapsed', 'data-maintenance', 'data-namesake', 'data-namesake-blank', 'data-unlisted',
-    'region-data',
+    'region-data', 'region-jobs', 'job-restored',
     'foreign-key', 'own-keys', 'maintenance-after', 'two-reasons',
     'service', 'shutdown', 'shutdown-pinned', 'stale-status',
     'vm', 'vm-check', 'vm-order', 'vm-copies', 'vm-copy-reason', 'vm-rollout', 'vm-new-runner',

@@ -164,8 +164,47 @@ bool sim_timetable_conclude(const struct sim_timetable *timetable, const struct 
 
 /* ---- the judges ----------------------------------------------------------------- */
 
-static void see_job(struct sim_timetable *timetable, unsigned number, const struct blx__item *item)
+/* A leader whose clock is behind a due time cannot know that this time has passed. */
+static int64_t passed_everywhere(struct sim_cluster *cluster, int64_t time_ns)
 {
+	for (unsigned i = 0; i < cluster->count; i++) {
+		int64_t wall_ns = blx__wall_ms(&cluster->members[i].env.env) * (int64_t)SIM_MS;
+
+		time_ns = wall_ns < time_ns ? wall_ns : time_ns;
+	}
+	return time_ns;
+}
+
+/* A record that appears with handled due times is a restored one. */
+static void judge_due_times(
+	struct sim_timetable *timetable, unsigned number, const struct blx__job *job, bool is_new)
+{
+	int64_t *claimed = &timetable->claimed_due[number];
+	int64_t *restored = &timetable->restored_run[number];
+
+	if (is_new) {
+		*restored = job->handled_until != 0 ? job->last_run : -1;
+		*claimed = *restored >= 0 ? passed_everywhere(timetable->cluster, *claimed) : 0;
+	}
+	for (const struct blx__run *run = job->runs; run < job->runs + job->runs_count; run++) {
+		if (run->cause != BLX__RUN_BY_CALENDAR) {
+			continue;
+		}
+		if (*restored < 0 && run->token != 0 && run->due_at > *claimed) {
+			*claimed = run->due_at;
+		} else if (*restored >= 0 && run->number > *restored && !blx__run_has_ended(run) &&
+			   run->due_at <= *claimed) {
+			sim_fail(timetable->cluster->world,
+				"run %lld of %s is for a due time that the old cluster has passed",
+				(long long)run->number, name_of(timetable->cluster, number));
+		}
+	}
+}
+
+static void see_job(
+	struct sim_timetable *timetable, unsigned number, const struct blx__change *change)
+{
+	const struct blx__item *item = change->new_item;
 	struct blx__job *job = calloc(1, sizeof *job);
 
 	sim_tell(timetable->cluster->world, NULL, "  job %s: %.*s",
@@ -176,6 +215,7 @@ static void see_job(struct sim_timetable *timetable, unsigned number, const stru
 	if (job->calendar[0] != '\0') {
 		timetable->scheduled_run[number] = job->last_run;
 	}
+	judge_due_times(timetable, number, job, change->old_item == NULL);
 	free(job);
 }
 
@@ -220,7 +260,7 @@ void sim_timetable_see(struct sim_timetable *timetable, const struct blx__change
 	}
 	for (unsigned i = 0; i < JOBS; i++) {
 		if (has_key(item, key_of(BLX__JOBS_DIR, name_of(timetable->cluster, i)))) {
-			see_job(timetable, i, item);
+			see_job(timetable, i, change);
 		} else if (has_key(item, key_of(":services", name_of(timetable->cluster, i)))) {
 			see_service(timetable, i, item);
 		}

@@ -4,8 +4,8 @@
  * nodes. The processes of their units end by themselves.
  *
  * No job may run twice at once, and no attempt of a run may start twice (invariants.h judges the
- * due times and the retries). A run may count as succeeded only if its process has. When the faults
- * are over, each job must succeed.
+ * due times and the retries). No due time of the old cluster runs again after a restore. A run may
+ * count as succeeded only if its process has. When the faults are over, each job must succeed.
  */
 #ifndef SIM_TIMETABLE_H
 #define SIM_TIMETABLE_H
@@ -19,6 +19,8 @@ struct sim_timetable {
 	/* Of each job, as last seen. */
 	int job_state[SIM_UNITS];
 	int64_t scheduled_run[SIM_UNITS]; /* the last one while the job had a calendar */
+	int64_t claimed_due[SIM_UNITS];   /* the latest due time whose run a host has claimed */
+	int64_t restored_run[SIM_UNITS];  /* the last run in the backup; -1: it was not restored */
 };
 
 /* Call when the cluster exists. */

@@ -39,6 +39,11 @@ static json_t *remedy_of(const char *name, const json_t *run)
 			"repeat it, run \"blixard job run %s --wait -- ARGUMENT...\".",
 			word, word);
 	}
+	if (blx__field_is(run, "node", "") && blx__field_is(run, "state", "Lost")) {
+		return json_sprintf(
+			"It may have done its work. If not, run \"blixard job run %s --wait\".",
+			word);
+	}
 	if (blx__field_is(run, "node", "")) {
 		return json_sprintf(
 			"No host has started it; see \"blixard job status %s\". Remove the "

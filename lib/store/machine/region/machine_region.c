@@ -87,6 +87,12 @@ static struct blx__region_id own_id(const struct blx__machine *machine)
 
 /* ---- promotion -------------------------------------------------------------------- */
 
+enum promotion {
+	FORCED,
+	SWITCHED, /* the source has given way */
+	RESUMED   /* the cluster was demoted, and has no successor */
+};
+
 static int put_text(struct blx__machine *machine, const uint8_t *key, size_t len, const char *text)
 {
 	return blx__machine_put(machine, (struct blx__span){key, len},
@@ -129,13 +135,15 @@ int blx__machine_end_reservations(struct blx__machine *machine)
 
 /* Unless the cluster only resumes, hosts of the old primary may still run its services. The leader
  * then waits as after a recovery. */
-static int clear_owners(struct blx__machine *machine, bool is_resumed)
+static int clear_owners(struct blx__machine *machine, enum promotion how)
 {
+	bool is_resumed = how == RESUMED;
 	struct blx__tree *before = blx__tree_ref(machine->tree);
 	struct blx__promotion promotion = {.tree = before,
 		.from = machine->region.origin.fork.cluster.bytes,
 		.to = machine->meta.cluster_id,
-		.is_resumed = is_resumed};
+		.is_resumed = is_resumed,
+		.is_forced = how == FORCED};
 	struct blx__cursor cursor;
 	const struct blx__item *item = blx__cursor_seek(&cursor, before, (const uint8_t *)":", 1);
 	int rv = 0;
@@ -179,12 +187,6 @@ static uint64_t jump_of(const struct blx__machine *machine, uint64_t epoch)
 	return BLX__REGION_STEP * (1 + 3 * (unseen < UNSEEN_MAX ? unseen : UNSEEN_MAX)) +
 	       offset % (BLX__REGION_STEP / 4);
 }
-
-enum promotion {
-	FORCED,
-	SWITCHED, /* the source has given way */
-	RESUMED   /* the cluster was demoted, and has no successor */
-};
 
 /* A forced promotion must fence the latest primary that the cluster knows. That is not always its
  * last source: a demoted cluster may never have followed its successor. */
@@ -277,7 +279,7 @@ static int begin_epoch(struct blx__machine *machine, enum promotion how)
 	if (rv == 0 && is_own && how == FORCED) {
 		rv = end_reservations(machine, &any);
 	}
-	rv = rv != 0 ? rv : clear_owners(machine, how == RESUMED);
+	rv = rv != 0 ? rv : clear_owners(machine, how);
 	rv = rv != 0 ? rv : make_conditions_due(&machine->keeps);
 	return rv != 0 ? rv : blx__machine_revision_up(machine);
 }

@@ -4,6 +4,8 @@
 
 #include "core/base/format.h"
 #include "core/base/mem.h"
+#include "store/record/cluster/recover.h"
+#include "store/record/job/job.h"
 #include "store/record/table/fields.h"
 #include "store/record/service/data_define.h"
 #include "store/record/service/on_node.h"
@@ -194,6 +196,13 @@ static int promote_vm(
 	return rv;
 }
 
+/* Members of an earlier version leave the record as it is, and all replicas must agree. */
+static bool is_outdated_job(const struct blx__promotion *promotion, const struct blx__item *item)
+{
+	return promotion->is_forced && blx__job_key_is(blx__item_key(item), item->key_len) &&
+	       blx__setting_of(promotion->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_RUN_ARGS;
+}
+
 int blx__record_promote(
 	const struct blx__promotion *promotion, const struct blx__item *item, char **ret_text)
 {
@@ -207,6 +216,8 @@ int blx__record_promote(
 		rv = promote_service(promotion, item, ret_text);
 	} else if (kind == BLX_RECORD_VM && !promotion->is_resumed) {
 		rv = promote_vm(promotion, item, ret_text);
+	} else if (is_outdated_job(promotion, item)) {
+		rv = blx__record_recover(item, ret_text);
 	}
 	return rv == BLX_ENOMEM ? rv : 0; /* nobody acts on a record that is not valid */
 }

@@ -21,6 +21,7 @@ struct blx__promotion {
 	/* No other cluster was the primary in between, so the records say where services may run.
 	 */
 	bool is_resumed;
+	bool is_forced; /* the old primary may have done more than the records say */
 };
 
 /* Sets *ret_text to the new value of the item, to be freed with blx__free(). NULL: the item does

@@ -65,11 +65,13 @@ static bool recover_vm(struct blx__vm *vm)
 }
 
 /* A run starts at most once, and the old cluster may have started those that waited. The leader
- * ends a run that was Running, because its service has no owner. */
+ * ends a run that was Running, because its service has no owner. The old cluster may also have run
+ * any due time until now, and only the leader knows that time (decide/job/jobs.c). */
 static bool recover_job(struct blx__job *job)
 {
-	bool has_changed = false;
+	bool has_changed = job->is_scheduled && job->calendar[0] != '\0';
 
+	job->is_scheduled = job->is_scheduled && !has_changed;
 	for (size_t i = 0; i < job->runs_count; i++) {
 		struct blx__run *run = &job->runs[i];
 
@@ -77,7 +79,8 @@ static bool recover_job(struct blx__job *job)
 		run->retries_left = 0; /* the old cluster may have made them */
 		if (run->state == BLX__RUN_QUEUED || run->state == BLX__RUN_STARTING) {
 			blx__run_stop(run, BLX__RUN_LOST,
-				"the cluster was recovered: the old one may have started it",
+				"the cluster was recovered or promoted: the old one may have "
+				"started it",
 				run->due_at);
 			has_changed = true;
 		}

@@ -12,7 +12,8 @@
  *
  * Each step is one transaction that depends on the revisions of both records. A due time becomes a
  * run in the transaction that moves handled_until beyond it, so neither another leader nor another
- * clock finds it again. A run starts only when the service is known to run nowhere.
+ * clock finds it again. A recovery may lose that transaction, so it clears is_scheduled, and the
+ * due times until then start nothing. A run starts only when the service is known to run nowhere.
  */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
@@ -273,20 +274,46 @@ static void take_due_time(struct step *step, int64_t due)
 	}
 }
 
+/* The old cluster may have run the due times that a recovered job has not handled. The first one
+ * becomes a lost run, which tells the operator, and the others are skipped. */
+static void lose_due_times(struct step *step, const struct blx__schedule *schedule)
+{
+	struct blx__job *job = &step->job;
+	int64_t now = step->scene->time_ns;
+	int64_t due = blx__schedule_next(schedule, job->handled_until);
+	char since[BLX__TIME_SIZE];
+	char text[2 * BLX__DETAIL_MAX];
+
+	if (due != 0 && due <= now && !blx__job_queue_is_full(job)) {
+		blx__time_format(due, since);
+		(void)snprintf(text, sizeof text,
+			"the cluster was recovered or promoted: the due times since %.19sZ "
+			"were left out, because the old one may have run them",
+			since);
+		stop_run(step, blx__job_queue(job, BLX__RUN_BY_CALENDAR, due), BLX__RUN_LOST, text);
+		job->handled_until = due;
+	}
+	skip_until(step, schedule, now);
+}
+
 /* Of several due times, the first one becomes a run. */
 static void follow_calendar(struct step *step)
 {
 	struct blx__job *job = &step->job;
 	int64_t now = step->scene->time_ns;
 	struct blx__schedule schedule;
+	bool has_due_times = !job->suspended && blx__job_schedule(job, &schedule);
 	int64_t due;
 
 	if (!job->is_scheduled) {
+		if (has_due_times && step->scene->recovered && job->handled_until != 0) {
+			lose_due_times(step, &schedule);
+		}
 		job->is_scheduled = 1;
 		job->handled_until = now > job->handled_until ? now : job->handled_until;
 		step->changes_job = true;
 	}
-	if (job->suspended || !blx__job_schedule(job, &schedule)) {
+	if (!has_due_times) {
 		return;
 	}
 	if (job->missed == BLX__MISSED_SKIP) {
