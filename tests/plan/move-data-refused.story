@@ -52,3 +52,11 @@ given new is defined data {"path":"/x"}
 when an operator starts new
 then new says has a copy from a move within 5 s
 then new runs nowhere for 10 s
+
+# Nobody is told to delete files on a host that the service may not run on.
+when the directory /p on a is filled
+given pinned runs on a data {"path":"/p"} constraints [{"kind":"node","values":["a"]}]
+then pinned is Running within 3 s
+when the directory /p on b is filled
+when an operator migrates pinned with its data to b
+then the migration of pinned failed: not among the allowed nodes within 2 s

@@ -72,6 +72,19 @@ static bool fail(struct blx__migration_step *step, int reason, const char *why, 
 
 /* ---- Preparing ------------------------------------------------------------------ */
 
+/* The target's refusal may advise to delete its files. That is in vain if the service does not fit
+ * there, so the placement has the first word. */
+static bool refuse(struct blx__migration_step *step)
+{
+	struct blx__why why;
+	bool fits;
+
+	step->hand.ignores_data = true;
+	fits = blx__hand_fits(&step->hand, step->record->to, &why);
+	return fail(step, BLX_REASON_REFUSED, BLX__TEXT_TARGET_CANNOT,
+		fits ? step->record->answer : why.text);
+}
+
 static bool prepare(struct blx__migration_step *step)
 {
 	struct blx__migration *record = step->record;
@@ -81,6 +94,10 @@ static bool prepare(struct blx__migration_step *step)
 
 	if (!blx__data_may_move(hand->name, hand->service, record->from, why.text)) {
 		return fail(step, BLX_REASON_REFUSED, "", why.text);
+	}
+	if (record->answer_reason != BLX_REASON_NONE &&
+		record->answer_reason != BLX_REASON_ACCEPTED) {
+		return refuse(step);
 	}
 	if (record->copy_error[0] != '\0') {
 		return fail(step, BLX_REASON_COPY_FAILED, NOT_COPIED, record->copy_error);

@@ -201,6 +201,7 @@ static void look_at_preparing(struct blx__migration_step *step)
 	const char *refusal = blx__move_refusal(obstacles, BLX__MOVE_REQUESTED);
 	const char *why_cold = blx__live_why_futile(step->scene, record);
 	bool is_accepted = record->answer_reason == BLX_REASON_ACCEPTED;
+	bool is_refused = record->answer_reason != BLX_REASON_NONE && !is_accepted;
 	bool is_at_rest = blx__data_copy_is_at_rest(step) && step->service->migration[0] == '\0';
 	bool is_silent =
 		!is_accepted && (is_late(step) || blx__scene_is_leaving(step->scene, record->to));
@@ -220,7 +221,9 @@ static void look_at_preparing(struct blx__migration_step *step)
 			step, BLX_REASON_REFUSED, BLX__TEXT_MIGRATION_FAILED ": ", refusal);
 	} else if (!is_at_rest && (refusal != NULL || !runs_at(step, record->from))) {
 		blx__migration_give_up(step, BLX_REASON_STATE_CHANGED, BLX__TEXT_STATE_CHANGED, "");
-	} else if (record->answer_reason != BLX_REASON_NONE && !is_accepted) {
+	} else if (is_refused && blx__migration_copies_data(step)) {
+		blx__data_copy_step(step);
+	} else if (is_refused) {
 		blx__migration_give_up(step, BLX_REASON_REFUSED,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT, record->answer);
 	} else if (record->mode == BLX_MIGRATION_LIVE &&
