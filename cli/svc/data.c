@@ -74,7 +74,16 @@ const char *data_doubt(const struct ctx *ctx, const char *name, const json_t *se
 		name);
 }
 
-static const char *advice_of(const struct ctx *ctx, const char *name, const json_t *service)
+/* Returns whether local data has a stamp in the record, but no node. */
+static bool lacks_node(const json_t *service)
+{
+	return is_among(kind_of(json_object_get(service, "data")), "local") &&
+	       status_integer(json_object_get(service, "data_stamp"), "id") != 0 &&
+	       status_count(service, "data_nodes") == 0;
+}
+
+static const char *advice_of(
+	const struct ctx *ctx, const char *name, const json_t *service, const json_t *copies)
 {
 	const json_t *data = json_object_get(service, "data");
 	bool is_replicated = is_among(kind_of(data), "drbd replicated");
@@ -100,11 +109,16 @@ static const char *advice_of(const struct ctx *ctx, const char *name, const json
 					  accepted),
 			name, accepted);
 	}
+	if (lacks_node(service) && data_copies_lack_stamp(copies, NULL)) {
+		return ctx_format(ctx,
+			"no host has a copy with a stamp; restore the data on a host, and run: "
+			"blixard svc data %s --accept NODE",
+			name);
+	}
 	if (waits) {
 		return status_text(service, "detail");
 	}
-	if (is_among(kind_of(data), "local") && is_stamped &&
-		status_count(service, "data_nodes") == 0) {
+	if (lacks_node(service)) {
 		return ctx_format(ctx,
 			"it cannot start until you name the node that ran it last: blixard svc "
 			"data %s %s NODE",
@@ -202,8 +216,8 @@ static int show_data(struct ctx *ctx, const char *name, json_t *copies, const ch
 			blx_record_text(record, "owner"), "epoch",
 			(json_int_t)blx_record_integer(record, "epoch"), "revision",
 			(json_int_t)blx_record_revision(record), "advice",
-			out_json_text(advice_of(ctx, name, service)), "copies", copies, "warning",
-			warning),
+			out_json_text(advice_of(ctx, name, service, copies)), "copies", copies,
+			"warning", warning),
 		print_data);
 }
 
@@ -292,6 +306,7 @@ VERB(svc_data, VERB_MEMBER)
 	const char *current = nodes[BLX_DATA_CURRENT];
 	bool is_conditional = owner != NULL || epoch != 0 || revision != 0;
 	const char *warning = NULL;
+	bool is_in_vain = false;
 	json_t *copies = NULL;
 	bool has_asked;
 	const char *given[2];
@@ -316,6 +331,8 @@ VERB(svc_data, VERB_MEMBER)
 
 		copies = count == 0 || chosen != NULL ? list_copies(ctx, name, service) : NULL;
 		warning = chosen != NULL ? warning_of(ctx, copies, name, service, chosen) : NULL;
+		is_in_vain = current != NULL && lacks_node(service) &&
+			     data_copies_lack_stamp(copies, current);
 	}
 	has_asked = warning != NULL && confirm_choice(ctx, copies, name, warning);
 	for (int state = BLX_DATA_OUTDATED; state <= BLX_DATA_ACCEPTED; state++) {
@@ -326,6 +343,12 @@ VERB(svc_data, VERB_MEMBER)
 	}
 	if (warning != NULL && !has_asked) {
 		hint(ctx, "blixard: warning: %s", warning);
+	}
+	if (is_in_vain) {
+		hint(ctx,
+			"blixard: warning: the directory on %s has no stamp, so a start there "
+			"fails; to take it as it is: blixard svc data %s --accept %s",
+			current, name, current);
 	}
 	return show_data(ctx, name, copies, warning);
 }

@@ -26,6 +26,8 @@ json_t *data_copies_ask(struct ctx *ctx, const char *name);
 /* Returns a node whose copy is known to be newer than that of node, borrowed; NULL: none. */
 const char *data_copies_newer(
 	const json_t *copies, const char *name, const json_t *service, const char *node);
+/* Returns whether the directory on node is known to have no stamp; node NULL: that on each host. */
+bool data_copies_lack_stamp(const json_t *copies, const char *node);
 void data_copies_print(const struct ctx *ctx, FILE *to, const json_t *copies, const char *name);
 /* Returns a few words about the copy of one node. */
 const char *data_copies_describe(

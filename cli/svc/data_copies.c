@@ -191,6 +191,23 @@ static const json_t *latest_stamped(const json_t *copies, const char *name, cons
 	return latest;
 }
 
+bool data_copies_lack_stamp(const json_t *copies, const char *node)
+{
+	bool lacks = false;
+
+	FOREACH_ITEM (copy, copies) {
+		if (node != NULL && !status_is(copy, "node", node)) {
+			continue;
+		}
+		if (status_has(copy, "stamp") ||
+			!is_among(status_text(copy, "content"), "missing empty files")) {
+			return false;
+		}
+		lacks = true;
+	}
+	return lacks;
+}
+
 static bool is_listed(const json_t *service, const char *node)
 {
 	FOREACH_ITEM (current, json_object_get(service, "data_nodes")) {

@@ -12,8 +12,8 @@ says() { [[ $(field 1 "$1" detail) == *"$2"* ]]; }                        # SERV
 has_starts() { [ "$(host_in "$1" cat "/run/$2/starts" | wc -l)" = "$3" ]; } # I SERVICE COUNT
 node_is() { b node show "$1" -o json | jq -e "$2"; }
 
-for i in 1 2 3; do printf 'data /run/%s\n' kept replaced unused later undeclared | host_in $i tee /etc/blixard.units >/dev/null; done
-for name in kept replaced; do
+for i in 1 2 3; do printf 'data /run/%s\n' kept replaced unused later undeclared wiped | host_in $i tee /etc/blixard.units >/dev/null; done
+for name in kept replaced wiped; do
 	for i in 1 2; do host_in $i install -D /dev/null "/run/$name/starts"; done
 	b svc define $name --data "/run/$name" --stop-timeout 1s -- /bin/sh -c "hostname >>/run/$name/starts; exec sleep infinity"
 	b svc start $name --node n1 --wait
@@ -32,12 +32,12 @@ b svc start replaced --wait
 until_true 20 has_starts 2 replaced 1
 b svc set undeclared --data /run/undeclared
 until_true 20 host_in 2 test -e /run/undeclared/.blixard-data
-for name in kept replaced other undeclared; do b svc stop $name --wait; done
+for name in kept replaced wiped other undeclared; do b svc stop $name --wait; done
 
 echo "-- the plan names the services, and they wait"
 for i in 1 2 3; do host_in $i systemctl stop blixard; done
 rm -r "$dir"/h?/state/data
-expect 0 "where their data is: kept replaced unused." "$BLIXARD" recover --from "$dir/backup.db" \
+expect 0 "where their data is: kept replaced unused wiped." "$BLIXARD" recover --from "$dir/backup.db" \
 	--data-dir "$dir/h1/state/data" --name n1 --member n1=10.79.0.1:7000 --i-understand
 host_in 1 systemctl start blixard
 host_ready 1
@@ -86,3 +86,11 @@ expect 0 "blixard svc data unused --accept NODE" b svc data unused
 expect 5 "blixard svc data unused --accept NODE" b svc start unused --wait
 b svc data unused --accept n2
 until_true 30 svc_runs 1 unused n2
+
+echo "-- a directory without a stamp needs --accept, and the first advice says so"
+host_in 1 rm /run/wiped/.blixard-data
+expect 0 "no host has a copy with a stamp" b svc data wiped
+expect 0 "has no stamp, so a start there fails" b svc data wiped --current n1 </dev/null
+until_true 30 says wiped "blixard svc data wiped --accept n1"
+b svc data wiped --accept n1
+until_true 30 has_starts 1 wiped 2

@@ -357,8 +357,7 @@ static void explain_tie(
 	const blx_place_plan *plan, const struct blx__hand *hand, struct blx__why *why)
 {
 	const struct blx__data_tie *tie = &plan->request.data;
-	bool needs_acceptance = blx__data_kind(&hand->service->data) == BLX__DATA_LOCAL &&
-				!blx__data_lacks_node(hand->service);
+	bool needs_acceptance = blx__data_kind(&hand->service->data) == BLX__DATA_LOCAL;
 	char text[BLX_PLACE_REASON_SIZE];
 
 	for (size_t i = tie->count; i-- > 0;) {
@@ -367,6 +366,15 @@ static void explain_tie(
 		}
 	}
 	why->reason = BLX_REASON_NO_DATA;
+	if (tie->count == 0 && blx__data_lacks_node(hand->service)) {
+		/* Only the hosts know whether a directory has the stamp. */
+		(void)snprintf(why->text, sizeof why->text,
+			"no node has a current copy of its data; if its directory has survived: "
+			"blixard svc data %.63s --current NODE; if that is new or restored, use "
+			"--accept NODE instead",
+			hand->name);
+		return;
+	}
 	if (tie->count == 0) {
 		(void)snprintf(why->text, sizeof why->text,
 			"no node has a current copy of its data; name one that has all writes: "
