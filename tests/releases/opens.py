@@ -23,7 +23,8 @@ TIMELINE = "/:timeline/"  # what the leaders of a paired cluster add after an up
 REPORTED = ("state", "detail", "reason", "cause", "timestamp")
 WAIVER = ("waiver", "verdict")  # a recovery cannot know where a service that stays is running
 COPIES = ("data_accepted", "data_nodes")  # nor which copies of its data are current
-REWRITTEN = ("/:services/", "/:nodes/")  # by a recovery
+SCHEDULE = ("handled_until", "is_scheduled")  # nor which due times of a job have run
+REWRITTEN = ("/:services/", "/:nodes/", "/:jobs/")  # by a recovery
 
 
 def assert_within(old, new, where):
@@ -59,7 +60,7 @@ def compare_items(member, old, is_recovered):
         assert was and now and path.startswith(REWRITTEN), f"{where}: {now} instead of {was}"
         assert is_recovered or path == "/:services/wanted", f"{where}: {now} instead of {was}"
         assert now["create_revision"] == was["create_revision"] and now["revision"] > old["revision"], where
-        assert_within(without(REPORTED + (COPIES if is_recovered else ()), json.loads(was["value"])),
+        assert_within(without(REPORTED + (COPIES + SCHEDULE if is_recovered else ()), json.loads(was["value"])),
                       json.loads(now["value"]), where)
 
 
