@@ -167,6 +167,13 @@ until_true 10 is_replaced
 ip -n "${net}2" addr del $v4/32 dev eth0
 until_true 10 has 2 $v4
 
+echo "-- a keeper that was stopped by hand is started again, and the service runs on"
+first=$(host_in 2 systemctl show -P MainPID v4.service)
+host_in 2 systemctl stop blixard-address-v4.service
+until_true 10 has 2 $v4
+until_true 10 host_on 1 svc status v4
+[ "$(host_in 2 systemctl show -P MainPID v4.service)" = "$first" ] || fail "the service was restarted"
+
 echo "-- a time to fence reaches the guard through blixard-agentd, and is taken back"
 has_limit() { [ "$(host_in 2 readlink /run/blixard-agentd/fence/system/v4.service)" = "$1" ]; }
 is_promised() { [ "$(field 1 v4 fence_agreed)" = 200 ]; }

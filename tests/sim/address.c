@@ -6,6 +6,7 @@
 
 #include "store/record/service/address.h"
 #include "systemd/units/address/keeper.h"
+#include "systemd/units/carrier.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,6 +31,7 @@ struct sim_address {
 	char up[BLX__IP_TEXT_SIZE]; /* what the kernel has; empty: nothing */
 	uint64_t expires_ns;        /* by the host's clock */
 	struct sim_event expiry;
+	struct sim_event notice; /* the member's poll that finds a change of up */
 };
 
 /* The one for which the library's code runs. */
@@ -51,6 +53,24 @@ static void tell(const struct sim_address *address, const char *what)
 const char *sim_address_of(const struct sim_unit *unit)
 {
 	return unit->address != NULL ? unit->address->up : "";
+}
+
+static void on_notice(struct sim_event *event)
+{
+	struct sim_address *address = event->data;
+
+	if (address->unit->active == BLX_UNIT_ACTIVE) {
+		sim_unit_tell_soon(address->unit);
+	}
+}
+
+/* A unit that is not active yet gets a status anyway. */
+static void up_set(struct sim_address *address, const char *text)
+{
+	(void)snprintf(address->up, sizeof address->up, "%s", text);
+	if (address->unit->active == BLX_UNIT_ACTIVE && !sim_event_pending(&address->notice)) {
+		sim_event_after(world_of(address), &address->notice, BLX__CARRIER_POLL_MS * SIM_MS);
+	}
 }
 
 static void judge(const struct sim_address *address)
@@ -85,7 +105,7 @@ static void on_expiry(struct sim_event *event)
 		return;
 	}
 	tell(address, "the kernel expires");
-	address->up[0] = '\0';
+	up_set(address, "");
 }
 
 int __wrap_blx__address_link_find(
@@ -110,7 +130,7 @@ int __wrap_blx__address_add(const struct blx__ip_net *net, unsigned index, uint3
 	}
 	if (current->up[0] == '\0') {
 		tell(current, "its keeper adds");
-		memcpy(current->up, current->state.address, sizeof current->up);
+		up_set(current, current->state.address);
 		judge(current);
 	}
 	if (sim_mutations.which != SIM_MUTATE_LASTING_ADDRESS) {
@@ -126,7 +146,7 @@ int __wrap_blx__address_remove(const struct blx__ip_net *net, unsigned index);
 int __wrap_blx__address_remove(const struct blx__ip_net *net, unsigned index)
 {
 	tell(current, "its keeper removes");
-	current->up[0] = '\0';
+	up_set(current, "");
 	sim_event_cancel(world_of(current), &current->expiry);
 	return 0;
 }
@@ -276,7 +296,7 @@ static void on_turn(struct sim_event *event)
 static void sweep(struct sim_address *address)
 {
 	tell(address, "the guard removes");
-	address->up[0] = '\0';
+	up_set(address, "");
 	sim_event_cancel(world_of(address), &address->expiry);
 	if (address->is_alive) {
 		address->is_alive = false;
@@ -337,6 +357,7 @@ int sim_address_add(struct sim_unit *unit, const struct sim_message *start)
 			address->unit = unit;
 			sim_event_init(&address->turn, on_turn, address);
 			sim_event_init(&address->expiry, on_expiry, address);
+			sim_event_init(&address->notice, on_notice, address);
 		}
 		address->has_state = true;
 		address->state =
@@ -370,6 +391,7 @@ void sim_address_lose(struct sim_unit *unit)
 	if (address != NULL) {
 		sim_event_cancel(world_of(address), &address->turn);
 		sim_event_cancel(world_of(address), &address->expiry);
+		sim_event_cancel(world_of(address), &address->notice);
 		free(address);
 		unit->address = NULL;
 	}

@@ -10,6 +10,7 @@
 #include "core/base/assert.h"
 #include "core/base/error.h"
 #include "sim/world/memory.h"
+#include "systemd/units/carrier.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,6 +49,10 @@ static void lacks_describe(const struct sim_unit *unit, struct blx__unit_watch *
 		watch->lacks == 0  ? ""
 		: unit->lacks != 0 ? "its program or its user is missing"
 				   : "eth1 has no carrier");
+	if (!watch->is_probe && watch->address != NULL &&
+		strcmp(sim_address_of(unit), watch->address) != 0) {
+		watch->lacks |= BLX__UNIT_LACKS_ADDRESS;
+	}
 }
 
 /* Returns false if the list in force allows all watches of the unit. */

@@ -336,7 +336,7 @@ if plain
       'lasting-address': ['has the address', '1..300', '--site'],
       'no-limit': ['than is promised', '1..300', '--site'],
       'no-sweep': ['may outlast', '1..300', '--site', '--no-data'],
-      'no-renewal': ['lacks the address', '1..300', '--site', '--faults=none'],
+      'no-renewal': ['address is missing', '1..300', '--site', '--faults=none'],
       'no-origin': ['does not return', '1..300', '--site', '--faults=none'],
       'no-share': ['lacks its share', '81..600', '--site', '--faults=none'],
       'plain-secret': ['plain text', '1..30', '--site'],

@@ -257,6 +257,7 @@ static int on_status(const struct far_units *far, struct item *item, const struc
 	}
 	if (rv == 0) {
 		item->status = status;
+		blx__carrier_refresh(&item->carrier, &status);
 		take_lacking(item);
 		item->watch->run = item->run;
 		item->run = (struct blx__unit_run_facts){.is_upgrading = false};

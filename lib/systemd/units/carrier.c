@@ -26,6 +26,7 @@ struct choice {
 	unsigned rank; /* 0: there is none */
 	unsigned flags;
 	char name[IFNAMSIZ];
+	bool has_address;
 	bool has_network; /* some address that fits is no single one, and so brings a route */
 };
 
@@ -46,6 +47,7 @@ static void consider(struct choice *choice, const char *name, const struct blx__
 	struct ifreq request = {.ifr_flags = 0};
 	unsigned flags;
 
+	choice->has_address |= rank == UINT16_MAX;
 	(void)snprintf(request.ifr_name, sizeof request.ifr_name, "%.15s", name);
 	if (rank == 0 || ioctl(choice->fd, SIOCGIFFLAGS, &request) != 0) {
 		return;
@@ -156,10 +158,12 @@ static bool is_stranded(const struct choice *choice)
 	return !has_route;
 }
 
-/* Leaves the string as it is if the answer is not known, as without a free descriptor. */
-static void examine(const char *address, char lack[BLX__UNIT_LACK_TEXT_SIZE])
+/* Leaves the results as they are if the answer is not known, as without a free descriptor. */
+static void examine(struct blx__carrier *carrier)
 {
 	BLX__RESERVE_STDIO;
+	const char *address = carrier->address;
+	char *lack = carrier->lack;
 	struct choice choice = {.fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
 
 	if (choice.fd < 0) {
@@ -167,6 +171,7 @@ static void examine(const char *address, char lack[BLX__UNIT_LACK_TEXT_SIZE])
 	}
 	if (blx__net_parse(address, &choice.address) &&
 		(choice.address.is_v4 ? choose_ipv4(&choice) : choose_ipv6(&choice))) {
+		carrier->lacks_address = !choice.has_address;
 		memset(lack, 0, BLX__UNIT_LACK_TEXT_SIZE);
 		if (choice.rank == 0 || is_stranded(&choice)) {
 			(void)snprintf(lack, BLX__UNIT_LACK_TEXT_SIZE,
@@ -187,12 +192,13 @@ static void examine(const char *address, char lack[BLX__UNIT_LACK_TEXT_SIZE])
 static void on_poll(struct blx__timer *timer)
 {
 	struct blx__carrier *carrier = timer->data;
+	bool lacked_address = carrier->lacks_address;
 	char before[sizeof carrier->lack];
 
 	memcpy(before, carrier->lack, sizeof before);
-	examine(carrier->address, carrier->lack);
+	examine(carrier);
 	(void)blx__timer_start_ms(carrier->env, &carrier->poll, BLX__CARRIER_POLL_MS);
-	if (strcmp(before, carrier->lack) != 0) {
+	if (strcmp(before, carrier->lack) != 0 || lacked_address != carrier->lacks_address) {
 		carrier->changed(carrier->data); /* may end it */
 	}
 }
@@ -203,7 +209,7 @@ void blx__carrier_begin(struct blx__carrier *carrier, struct blx__env *env, cons
 	*carrier = (struct blx__carrier){
 		.env = env, .address = address, .changed = changed, .data = data};
 	if (address != NULL) {
-		examine(address, carrier->lack);
+		examine(carrier);
 		blx__timer_init(&carrier->poll, on_poll, carrier);
 		(void)blx__timer_start_ms(env, &carrier->poll, BLX__CARRIER_POLL_MS);
 	}
@@ -217,6 +223,14 @@ void blx__carrier_end(struct blx__carrier *carrier)
 	}
 }
 
+void blx__carrier_refresh(struct blx__carrier *carrier, const blx_unit_status *status)
+{
+	if (carrier->address != NULL && carrier->lacks_address &&
+		(status->active == BLX_UNIT_ACTIVE || status->active == BLX_UNIT_RELOADING)) {
+		examine(carrier);
+	}
+}
+
 void blx__carrier_tell(
 	const struct blx__carrier *carrier, unsigned *lacks, char text[BLX__UNIT_LACK_TEXT_SIZE])
 {
@@ -226,6 +240,7 @@ void blx__carrier_tell(
 		(is_lacking || (*lacks & BLX__UNIT_LACKS_CARRIER) != 0)) {
 		memcpy(text, carrier->lack, sizeof carrier->lack);
 	}
-	*lacks = (*lacks & ~(unsigned)BLX__UNIT_LACKS_CARRIER) |
-		 (is_lacking ? BLX__UNIT_LACKS_CARRIER : 0U);
+	*lacks = (*lacks & ~(BLX__UNIT_LACKS_CARRIER | BLX__UNIT_LACKS_ADDRESS)) |
+		 (is_lacking ? BLX__UNIT_LACKS_CARRIER : 0U) |
+		 (carrier->lacks_address ? BLX__UNIT_LACKS_ADDRESS : 0U);
 }

@@ -100,6 +100,7 @@ static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
 					   blx__unit_lacks_are_pending(&watched->lacks))) {
 		return;
 	}
+	blx__carrier_refresh(&watched->lacks.carrier, status);
 	if (blx__unit_lacks_tell(&watched->lacks) || watched->has_new_refusal) {
 		watched->has_new_refusal = false;
 		watched->status.size = 0; /* so that it differs */

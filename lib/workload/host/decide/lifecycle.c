@@ -15,6 +15,9 @@
 /* The same for a part that has refused to stop twice, as a busy mount does. */
 #define BUSY_NS (2 * BLX__NS_PER_S)
 
+/* The same for a start that has not brought the address back. */
+#define RESTORE_NS (2 * BLX__NS_PER_S)
+
 /* After a lease has expired, a stop by the guard begins within this time. */
 #define LAPSE_NS (2 * BLX__NS_PER_S)
 
@@ -186,6 +189,7 @@ static void on_start_done(struct blx__lifecycle *state, const struct blx__lifecy
 		state->failed_ns = event->now_ns;
 		state->up_ns = event->now_ns; /* the uptime of an old process must not hide that */
 	}
+	state->restore_ns = state->address != BLX__ADDRESS_NONE ? event->now_ns + RESTORE_NS : 0;
 	state->start.verb = 0;
 }
 
@@ -534,6 +538,11 @@ static void on_notice(struct blx__lifecycle *state, const struct blx__lifecycle_
 	case BLX__ON_LEASE_EXPIRED:
 		if (!event->wish->shared && (state->ran || state->start.verb != 0)) {
 			state->lapse_until_ns = event->now_ns + LAPSE_NS;
+		}
+		break;
+	case BLX__ON_ADDRESS_GONE:
+		if (state->start.verb == 0 && event->now_ns >= state->restore_ns) {
+			doubt_address(state);
 		}
 		break;
 	case BLX__ON_CAUSE_GONE:

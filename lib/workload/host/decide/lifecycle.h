@@ -21,7 +21,8 @@ enum blx__end_cause {
 	BLX__END_UPGRADE,      /* another program has stopped it while packages were upgraded */
 };
 
-/* A floating address goes when the gate closes, even if the unit runs on. A start restores it. */
+/* A floating address goes when the gate closes or its keeper fails, even if the unit runs on. A
+ * start restores it. */
 enum blx__address_setup {
 	BLX__ADDRESS_NONE, /* the last start had none */
 	BLX__ADDRESS_ADDED,
@@ -91,6 +92,7 @@ struct blx__lifecycle {
 	uint64_t cause_ns;       /* of cause_sum */
 	uint64_t retry_ns;       /* the earliest next start */
 	uint64_t stop_again_ns;  /* the earliest next stop */
+	uint64_t restore_ns;     /* the earliest next start for a missing address */
 	uint64_t lapse_until_ns; /* until then the guard may stop the unit, for an expired lease */
 	uint64_t started_ns;     /* its last start of a new run was sent or answered; 0: it binds */
 	uint64_t upgrade_ns;     /* the host noticed BLX__END_UPGRADE */
@@ -109,6 +111,7 @@ enum blx__lifecycle_event_kind {
 	BLX__ON_REPORT_DONE,    /* .done */
 	BLX__ON_GATE_CLOSED,    /* a hold lacks the unit, or the guard's time was over */
 	BLX__ON_LEASE_EXPIRED,  /* the guard's time was over, and it may stop the unit */
+	BLX__ON_ADDRESS_GONE,   /* the unit is up, and the host lacks its floating address */
 	BLX__ON_CAUSE_GONE,     /* what the starts have lacked has come, so the back-off ends */
 	BLX__ON_REFUSAL_STALE,  /* the record has a refusal, and the allow list has changed */
 	BLX__ON_SETUP_STALE,    /* a unit that runs must be bound again */

@@ -535,7 +535,8 @@ static void view_of(
 static void observe_readiness(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view)
 {
-	if (blx__agent_observe_carrier(entry, view)) {
+	if (blx__agent_observe_carrier(entry, view) ||
+		blx__agent_observe_address(entry, tree, view)) {
 		blx__agent_check_end(entry); /* or it restarts a service that is not at fault */
 	} else {
 		blx__agent_check_observe(entry, tree, view);

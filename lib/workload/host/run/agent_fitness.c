@@ -3,9 +3,12 @@
 #include "workload/host/run/agent_impl.h"
 
 #include "store/record/service/unit_report.h"
+#include "systemd/units/carrier.h"
 #include "systemd/units/parts.h"
+#include "workload/host/run/agent_record.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define LACKS_FOR_START                                                                            \
 	(BLX__UNIT_LACKS_PROGRAM | BLX__UNIT_LACKS_USER | BLX__UNIT_LACKS_GUARD |                  \
@@ -18,7 +21,7 @@ static uint64_t now_ns(const struct blx__agent_entry *entry)
 
 void blx__agent_fitness_note(struct blx__agent_entry *entry)
 {
-	unsigned lacks = entry->watch.lacks;
+	unsigned lacks = entry->watch.lacks & BLX__UNIT_LACKS_ALL;
 
 	if (entry->watch.is_probe || !blx__agent_is_answered(entry)) {
 		return;
@@ -106,5 +109,37 @@ bool blx__agent_observe_carrier(const struct blx__agent_entry *entry, struct blx
 	detail = detail_of(entry, BLX__UNIT_FAULT_NO_CARRIER);
 	view->readiness = BLX_READINESS_NOT_READY;
 	view->unready = detail != NULL ? detail : "the link for its address has no carrier";
+	return true;
+}
+
+/* The watch may still have the address of a former definition. */
+static bool watches_present_address(struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	struct blx__service *service;
+	bool is_same;
+
+	if (!entry->watches_former) {
+		return true;
+	}
+	service = blx__agent_read(entry, tree);
+	is_same = service != NULL && strcmp(service->address, entry->address) == 0;
+	blx__agent_record_destroy(service);
+	return is_same;
+}
+
+bool blx__agent_observe_address(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view)
+{
+	if ((entry->watch.lacks & BLX__UNIT_LACKS_ADDRESS) == 0 ||
+		!blx__agent_wish_is_to_run(&entry->wish) || !blx__agent_is_answered(entry) ||
+		!blx__unit_is_up(&entry->status) || !watches_present_address(entry, tree)) {
+		return false;
+	}
+	/* Without a link the start would fail, and a link that flaps must not move the service. */
+	if ((entry->watch.lacks & BLX__UNIT_LACKS_CARRIER) == 0) {
+		blx__agent_notify(entry, BLX__ON_ADDRESS_GONE);
+	}
+	view->readiness = BLX_READINESS_NOT_READY;
+	view->unready = "its floating address is missing on its host";
 	return true;
 }

@@ -386,6 +386,10 @@ bool blx__agent_is_unfit(const struct blx__agent_entry *entry, char ret_why[BLX_
 /* Returns whether no client can reach the service's address. The view then says so. */
 bool blx__agent_observe_carrier(const struct blx__agent_entry *entry, struct blx__agent_view *view);
 
+/* The same for a unit that is up without its floating address. The host then restores that. */
+bool blx__agent_observe_address(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view);
+
 /* ---- agent_ports.c: ports that other servers have ---- */
 
 /* Call after entry->wish was set from the record. */

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['agent', 'agent_found', 'agent_list', 'agent_probe', 'crash', 'hosts', 'lease_fault', 'lease_length',
-                'shutdown', 'vmm_socket']
+foreach name : ['agent', 'agent_address', 'agent_found', 'agent_list', 'agent_probe', 'crash', 'hosts', 'lease_fault',
+                'lease_length', 'shutdown', 'vmm_socket']
   test('unit-host-' + name,
     executable('test-host-' + name, files('test_' + name + '.c'),
       link_whole: [fixtures['feed']] +
-        (name in ['agent', 'agent_found', 'agent_list', 'agent_probe', 'crash', 'shutdown'] ? [fixtures['fleet']] : []),
+        (name.startswith('agent') or name in ['crash', 'shutdown'] ? [fixtures['fleet']] : []),
       include_directories: [inc_public, inc_lib, inc_tests, include_directories('../../store/watch')],
       link_args: name == 'agent_probe' ? ['-Wl,--wrap=blx__probe_begin'] : [],
       link_with: member_libs, dependencies: member_deps),
