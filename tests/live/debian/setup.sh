@@ -35,7 +35,7 @@ install_resolved() { # I
 		systemctl reload dbus
 		printf "DNS=%s\nLLMNR=no\nMulticastDNS=no\n" "$0" >>/etc/systemd/resolved.conf
 		systemctl enable -q --now systemd-resolved
-		ln -sf ../run/systemd/resolve/stub-resolv.conf /etc/resolv.conf' $outside_ip
+		ln -sf ../run/systemd/resolve/stub-resolv.conf /etc/resolv.conf' "$outside_ip"
 	until_true 60 resolves_outside "$1"
 }
 
@@ -149,7 +149,7 @@ resolvers() {
 	local i
 	expect 0 "" host_in 2 test -L /etc/resolv.conf -a -e /etc/systemd/system/blixard-dns-link.service
 	echo "-- a client of DHCP rewrites resolv.conf, and the host with systemd-resolved reboots"
-	host_in 1 sh -c 'echo "nameserver $0" >/etc/new; mv /etc/new /etc/resolv.conf' $outside_ip
+	host_in 1 sh -c 'echo "nameserver $0" >/etc/new; mv /etc/new /etc/resolv.conf' "$outside_ip"
 	host_shut_down 2
 	fresh_boot 2
 	until_true 120 has_voters 1 3
