@@ -14,7 +14,7 @@ static void describe_wait(const struct blx__scene *scene, char ret_text[BLX__DET
 {
 	const struct blx__scene_node *node = scene->recovery.awaited;
 
-	if (node == NULL) {
+	if (node == NULL || node->evicted) {
 		(void)snprintf(ret_text, BLX__DETAIL_MAX,
 			BLX__RESTORE_FENCE_TEXT "; " BLX__RECOVER_FENCE_TEXT);
 	} else if (node->gone) {

@@ -8,9 +8,9 @@
 
 #include <string.h>
 
-bool blx__scene_node_reports(const struct blx__scene *scene, const struct blx__scene_node *node)
+static bool runs_units(const struct blx__scene *scene, const struct blx__scene_node *node)
 {
-	if (node->evicted || node->power.lacks_units) {
+	if (node->power.lacks_units) {
 		return false;
 	}
 	if (node->claimed && !node->gone) {
@@ -21,6 +21,11 @@ bool blx__scene_node_reports(const struct blx__scene *scene, const struct blx__s
 	       (node->claimed || blx__recovery_may_have_host(scene->tree, node->name));
 }
 
+bool blx__scene_node_reports(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	return !node->evicted && runs_units(scene, node);
+}
+
 /* The report of a former member stays until its node is handed over. */
 static bool read_leftovers(const struct blx__scene *scene, const struct blx__scene_node *node,
 	struct blx__leftovers *ret_leftovers)
@@ -29,14 +34,19 @@ static bool read_leftovers(const struct blx__scene *scene, const struct blx__sce
 	       (uint64_t)ret_leftovers->recovery == scene->recovery.revision;
 }
 
-static bool is_awaited(const struct blx__scene *scene, const struct blx__scene_node *node)
+/* A failover proves no stop. Until the old leases have ended, that host may run a service as an
+ * exclusive one, even if the record now says that it is shared. */
+static bool is_awaited(struct blx__scene *scene, const struct blx__scene_node *node)
 {
 	struct blx__leftovers leftovers;
 
 	if (node->facts.member == BLX__MEMBER_RECOVERED) {
 		return !node->evicted;
 	}
-	return blx__scene_node_reports(scene, node) &&
+	if (node->evicted && blx__scene_has_outlived(scene, BLX__STOP_TIMEOUT_MS)) {
+		return false;
+	}
+	return runs_units(scene, node) &&
 	       (!read_leftovers(scene, node, &leftovers) || leftovers.has_units);
 }
 
