@@ -50,16 +50,6 @@ static bool is_awaited(struct blx__scene *scene, const struct blx__scene_node *n
 	       (!read_leftovers(scene, node, &leftovers) || leftovers.has_units);
 }
 
-void blx__scene_recovery_finish(struct blx__scene_recovery *recovery)
-{
-	while (recovery->stamps != NULL) {
-		struct blx__scene_stamps *first = recovery->stamps;
-
-		recovery->stamps = first->next;
-		blx__free(first);
-	}
-}
-
 void blx__scene_recovery_update(struct blx__scene *scene)
 {
 	struct blx__scene_recovery *recovery = &scene->recovery;

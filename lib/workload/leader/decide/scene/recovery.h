@@ -3,6 +3,7 @@
 #ifndef BLX_PLAN_RECOVERY_H
 #define BLX_PLAN_RECOVERY_H
 
+#include "core/base/mem.h"
 #include "store/record/service/leftovers.h"
 #include "workload/leader/decide/scene/scene.h"
 
@@ -14,7 +15,15 @@ struct blx__scene_stamps {
 	bool is_of_source[BLX__LEFTOVER_STAMPS_MAX]; /* the cluster that was recovered wrote it */
 };
 
-void blx__scene_recovery_finish(struct blx__scene_recovery *recovery);
+static inline void blx__scene_recovery_finish(struct blx__scene_recovery *recovery)
+{
+	while (recovery->stamps != NULL) {
+		struct blx__scene_stamps *first = recovery->stamps;
+
+		recovery->stamps = first->next;
+		blx__free(first);
+	}
+}
 
 /* Sets revision and awaited in scene->recovery. Call in each look, when the scene has its nodes. */
 void blx__scene_recovery_update(struct blx__scene *scene);
