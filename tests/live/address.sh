@@ -20,7 +20,7 @@ cat >"$dir/units.list" <<-LIST
 LIST
 # It cannot start without its address, and notes whether it had the address to its end.
 cat >"$dir/serve.py" <<-END
-	import signal, socket, sys
+	import contextlib, signal, socket, sys
 	def bound(port, kind=socket.SOCK_DGRAM):
 	    own = socket.socket(socket.AF_INET6 if ":" in sys.argv[1] else socket.AF_INET, kind)
 	    own.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -35,7 +35,9 @@ cat >"$dir/serve.py" <<-END
 	listener.listen(1000)
 	server = bound(7)
 	while True:
-	    server.sendto(socket.gethostname().encode(), server.recvfrom(64)[1])
+	    client = server.recvfrom(64)[1]
+	    with contextlib.suppress(OSError):  # the address may have gone since the request came
+	        server.sendto(socket.gethostname().encode(), client)
 END
 host_unit() { # I
 	installed_unit "$1"
