@@ -2,9 +2,9 @@
 /* The voters in the watermark. The log is read before raft starts, because a sole voter leads at
  * once, and a member that is refused must leave its directory as it is. */
 #include "cluster/group/impl.h"
+#include "cluster/group/io/io_voters.h"
 #include "cluster/group/version.h"
 #include "cluster/group/watermark.h"
-#include "cluster/raft/voters.h"
 #include "cluster/wal/peek.h"
 #include "core/base/codec.h"
 #include "core/base/crc32c.h"
@@ -44,22 +44,6 @@ static bool log_lacks(const struct blx__wal_state *log, struct blx__io_floor ent
 	       (entry.term != 0 && log->entries[entry.index - log->first_index].term != entry.term);
 }
 
-/* Leaves the voters as they are if the log has no valid configuration. */
-static void log_voters(const struct blx__wal_state *log, const struct blx__io_snapshot_meta *meta,
-	struct blx__voters *voters)
-{
-	size_t i = log->count;
-
-	while (i > 0 && log->entries[i - 1].type != BLX__RAFT_ENTRY_CHANGE) {
-		i--;
-	}
-	if (i > 0 && log->entries[i - 1].index >= meta->conf_index) {
-		(void)blx__voters_decode(log->entries[i - 1].data, log->entries[i - 1].len, voters);
-	} else if (meta->conf_len > 0) {
-		(void)blx__voters_decode(meta->conf, meta->conf_len, voters);
-	}
-}
-
 static int check_group(struct blx__watermark *watermark, unsigned number, blx_error *error)
 {
 	const struct blx__group_info *info = &watermark->system->info;
@@ -76,7 +60,7 @@ static int check_group(struct blx__watermark *watermark, unsigned number, blx_er
 	if (entry.index <= meta.floor.index || !log_lacks(&log, entry)) {
 		return 0;
 	}
-	log_voters(&log, &meta, &voters);
+	(void)blx__io_log_voters(log.entries, log.count, &meta, &voters);
 	for (unsigned i = 0; i < voters.count; i++) {
 		digest = digest_add(digest, voters.ids[i]);
 	}

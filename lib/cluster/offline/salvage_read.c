@@ -3,6 +3,7 @@
 #include "cluster/offline/salvage.h"
 
 #include "cluster/group/group.h"
+#include "cluster/group/io/io_voters.h"
 #include "cluster/snapshot/dir.h"
 #include "cluster/snapshot/manifest.h"
 #include "cluster/snapshot/snapshot.h"
@@ -261,25 +262,6 @@ static int read_log(struct reading *reading, struct blx__salvage *salvage, blx_e
 	return 0;
 }
 
-/* Without a valid configuration there are no voters, so the replica never counts as complete. */
-static void read_voters(const struct reading *reading, struct blx__salvage *salvage)
-{
-	struct blx__voters *voters = &salvage->voters;
-	const struct blx__wal_entry *entries = reading->log->entries;
-	size_t i = reading->log->count;
-
-	while (i > 0 && entries[i - 1].type != BLX__RAFT_ENTRY_CHANGE) {
-		i--;
-	}
-	if (i > 0 && entries[i - 1].index >= reading->meta.conf_index) {
-		(void)blx__voters_decode(entries[i - 1].data, entries[i - 1].len, voters);
-		salvage->conf_index = entries[i - 1].index;
-	} else if (reading->meta.conf_len > 0) {
-		(void)blx__voters_decode(reading->meta.conf, reading->meta.conf_len, voters);
-		salvage->conf_index = reading->meta.conf_index;
-	}
-}
-
 /* ---- a group --------------------------------------------------------------------- */
 
 static int no_beginning(
@@ -315,7 +297,9 @@ static int replay(struct reading *reading, struct blx__salvage *salvage, blx_err
 	}
 	salvage->is_in_doubt =
 		blx__scavenged_is_in_doubt(dir->log, reading->group, salvage->snapshot_index);
-	read_voters(reading, salvage);
+	/* Without a valid configuration there are no voters, so the replica is never complete. */
+	salvage->conf_index = blx__io_log_voters(
+		reading->log->entries, reading->log->count, &reading->meta, &salvage->voters);
 	rv = pin(reading, &salvage->image, error);
 	return rv == 0 && takes_rest ? apply_rest(reading, salvage, error) : rv;
 }
