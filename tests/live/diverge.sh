@@ -158,3 +158,25 @@ expect 0 "start the member" rebuild learner
 member learner
 until_true 20 has learner /second8
 until_true 20 same_status one learner hash
+
+echo "== a founder that has joined again does not lead alone with its first directory"
+found first
+member first
+settled first
+down TERM first
+keep_image first
+member first
+ready first
+join "$(invite first second voter)" second >/dev/null
+member second
+until_true 30 leads second
+expect 0 "" on second --timeout 20s cluster remove first
+down KILL first || true
+rm -r "$dir/first"
+join "$(invite second first)" first >/dev/null
+member first
+ready first
+settled first
+down TERM first
+restore first
+expect 1 "it is an old copy" "$BLIXARD" node run --data-dir "$dir/first" --socket "$dir/first.sock"

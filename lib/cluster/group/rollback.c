@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The bytes of BLX__KIND_RECEIPT: u64 term, u64 index. A later version may append more. */
+/*
+ * The bytes of BLX__KIND_RECEIPT: u64 term and u64 index of the receipt; index 0: none. Members of
+ * version 6 may append a u8 step, and u64 term and u64 index of the sender's last entry. A later
+ * version may append more.
+ */
 #include "cluster/group/rollback.h"
 
 #include "cluster/group/impl.h"
@@ -10,6 +14,15 @@
 #include "core/base/log_event.h"
 
 #include <inttypes.h>
+
+#define RECEIPT_LEN   16
+#define WITH_STEP_LEN (RECEIPT_LEN + 1 + 16)
+
+/* The version of the formats that has the step. */
+#define FORMAT_STEP 6
+
+/* ASK: where does the receiver's log end? */
+enum step { NO_STEP = 0, ASK = 1, ANSWER = 2 };
 
 /* Returns the newest committed entry up to the index. */
 static struct blx__io_floor committed_upto(const struct blx__group *group, uint64_t index)
@@ -49,28 +62,54 @@ static struct blx__receipt *receipt_of(struct blx__group *group, uint64_t id)
 	return NULL;
 }
 
-void blx__rollback_note(struct blx__group *group, uint64_t id, struct blx__io_floor entry)
+/* The same, and makes it the member's own. */
+static struct blx__receipt *take_receipt(struct blx__group *group, uint64_t id)
 {
 	struct blx__receipt *receipt = receipt_of(group, id);
 
-	if (receipt != NULL && entry.index != 0) {
-		*receipt = (struct blx__receipt){.id = id, .entry = entry};
+	if (receipt != NULL && receipt->id != id) {
+		*receipt = (struct blx__receipt){.id = id};
 	}
+	return receipt;
+}
+
+void blx__rollback_note(struct blx__group *group, uint64_t id, struct blx__io_floor entry)
+{
+	struct blx__receipt *receipt = entry.index != 0 ? take_receipt(group, id) : NULL;
+
+	if (receipt != NULL) {
+		receipt->entry = entry;
+	}
+}
+
+static void send_receipt(
+	struct blx__group *group, uint64_t id, struct blx__io_floor entry, enum step step)
+{
+	uint64_t last = blx__raft_last(group->info.raft);
+	uint8_t bytes[WITH_STEP_LEN] = {[RECEIPT_LEN] = (uint8_t)step};
+
+	blx__store_u64(bytes, entry.term);
+	blx__store_u64(bytes + 8, entry.index);
+	blx__store_u64(bytes + 17, last != 0 ? blx__guard_term_of(group->guard, last) : 0);
+	blx__store_u64(bytes + 25, last);
+	(void)blx__group_send(
+		group, id, BLX__KIND_RECEIPT, bytes, step == NO_STEP ? RECEIPT_LEN : sizeof bytes);
 }
 
 void blx__rollback_on_link(struct blx__group *group, uint64_t id)
 {
-	const struct blx__receipt *receipt = receipt_of(group, id);
+	struct blx__receipt *receipt = receipt_of(group, id);
 	struct blx__io_floor entry = committed_upto(group, blx__raft_match(group->info.raft, id));
-	uint8_t bytes[16];
+	/* The cluster version is no guide: without a leader, the log may not be applied. */
+	bool asks = group->rollback.lost.index != 0 && blx__io_is_below_floor(group->io) &&
+		    blx__peers_format(group->info.peers, id) >= FORMAT_STEP;
 
-	if (receipt != NULL && receipt->id == id && receipt->entry.index >= entry.index) {
-		entry = receipt->entry;
+	if (receipt != NULL && receipt->id == id) {
+		entry = receipt->entry.index >= entry.index ? receipt->entry : entry;
+		receipt->has_answered = false; /* it may have got its newer directory back */
 	}
-	if (entry.index != 0 && blx__group_version(group) >= BLX__FORMAT_DIGESTS) {
-		blx__store_u64(bytes, entry.term);
-		blx__store_u64(bytes + 8, entry.index);
-		(void)blx__group_send(group, id, BLX__KIND_RECEIPT, bytes, sizeof bytes);
+	if (asks || (entry.index != 0 && blx__group_version(group) >= BLX__FORMAT_DIGESTS)) {
+		send_receipt(group, id, entry, asks ? ASK : NO_STEP);
 	}
 }
 
@@ -115,8 +154,9 @@ static void report(struct blx__group *group, uint64_t index, const char *source)
 		is_sole_voter(group)
 			? "acknowledged writes are lost, and their revisions will be used again: "
 			  "put the newer directory back, or run \"blixard recover\""
-			: "it waits for a leader that has the entry; if no member has it, restart "
-			  "all members to accept the loss");
+			: "it waits for a leader that has the entry; if all voters run and none "
+			  "has "
+			  "it, restart all members to accept the loss");
 }
 
 bool blx__rollback_check(
@@ -139,6 +179,44 @@ bool blx__rollback_check(
 	return true;
 }
 
+bool blx__rollback_is_lost_by_all(struct blx__group *group, struct blx__io_floor entry)
+{
+	const struct blx__members *members = blx__group_members(group);
+
+	if (!log_lacks(group, entry)) {
+		return false;
+	}
+	for (unsigned i = 0; i < members->count; i++) {
+		uint64_t id = members->list[i].id;
+		const struct blx__receipt *said = receipt_of(group, id);
+
+		if (members->list[i].role == BLX__VOTER && id != group->info.identity->id &&
+			!(said != NULL && said->id == id && said->has_answered &&
+				blx__io_floor_is_above(entry, said->last.term, said->last.index))) {
+			return false;
+		}
+	}
+	return true;
+}
+
+static void hear_step(struct blx__group *group, uint64_t from, struct blx__reader *reader)
+{
+	uint8_t step = blx__get_u8(reader);
+	struct blx__io_floor last = {.term = blx__get_u64(reader)};
+	struct blx__receipt *receipt;
+
+	last.index = blx__get_u64(reader);
+	receipt = blx__reader_ok(reader) ? take_receipt(group, from) : NULL;
+	if (receipt == NULL) {
+		return;
+	}
+	receipt->last = last;
+	receipt->has_answered = true;
+	if (step == ASK) {
+		send_receipt(group, from, (struct blx__io_floor){0}, ANSWER);
+	}
+}
+
 void blx__rollback_on_frame(struct blx__group *group, uint64_t from, struct blx__reader *reader)
 {
 	struct blx__io_floor entry = {.term = blx__get_u64(reader)};
@@ -150,6 +228,7 @@ void blx__rollback_on_frame(struct blx__group *group, uint64_t from, struct blx_
 		(void)blx__rollback_check(group, entry,
 			blx__group_member_name(group, from, name, sizeof name),
 			blx__io_knows_voter(group->io, from));
+		hear_step(group, from, reader);
 	}
 	/* An entry that the watermark has named was stored on this host, and not by a copy. */
 	if (group->rollback.lost.index != known_index) {

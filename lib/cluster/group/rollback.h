@@ -28,6 +28,8 @@ struct blx__reader;
 struct blx__receipt {
 	uint64_t id;                /* of a member; 0: the slot is free */
 	struct blx__io_floor entry; /* term 0: only its index is known */
+	struct blx__io_floor last;  /* the end of that member's log, if it has answered */
+	bool has_answered;
 };
 
 /* Zeroed: no receipts. */
@@ -44,7 +46,8 @@ struct blx__io_floor blx__rollback_durable(const struct blx__group *group);
 /* Keeps the receipt of another member. */
 void blx__rollback_note(struct blx__group *group, uint64_t id, struct blx__io_floor entry);
 
-/* Returns its receipt to a member that has connected. Call before raft sends it anything. */
+/* Returns its receipt to a member that has connected. If entries are lost here, it also asks where
+ * that member's log ends. Call before raft sends it anything. */
 void blx__rollback_on_link(struct blx__group *group, uint64_t id);
 
 /* Handles BLX__KIND_RECEIPT. */
@@ -54,6 +57,9 @@ void blx__rollback_on_frame(struct blx__group *group, uint64_t from, struct blx_
  * receipt may restrict this member's vote. Returns whether the log lacks the entry. */
 bool blx__rollback_check(
 	struct blx__group *group, struct blx__io_floor entry, const char *source, bool is_trusted);
+
+/* Returns whether this log lacks the entry, and each other voter has said that its log does too. */
+bool blx__rollback_is_lost_by_all(struct blx__group *group, struct blx__io_floor entry);
 
 /* Logs an empty transaction. A copy of a member that is refused now lacks that entry, so it is
  * detected if it takes the original's place later, even in a cluster without other writes. */

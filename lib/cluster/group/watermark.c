@@ -9,8 +9,10 @@
 #include "core/base/mem.h"
 
 #include <inttypes.h>
+#include <string.h>
 
-#define VOTERS_AT BLX__WATERMARK_SIZE_V5
+#define VOTERS_AT  BLX__WATERMARK_SIZE_V5
+#define CLUSTER_AT (VOTERS_AT + BLX__GROUPS_MAX * 4)
 
 static int bytes_read(
 	const struct blx__watermark *watermark, uint8_t *ret_bytes, size_t size, size_t *ret_len)
@@ -46,26 +48,25 @@ static bool file_read(struct blx__watermark *watermark)
 	return rv == 0 && is_intact(watermark, BLX__WATERMARK_SIZE_V5);
 }
 
-static bool is_own(const struct blx__watermark *watermark)
+static void file_take(struct blx__watermark *watermark)
 {
 	const struct blx__identity *identity = watermark->system->info.identity;
+	const uint8_t *bytes = watermark->bytes;
+	bool has_voters =
+		is_intact(watermark, BLX__WATERMARK_SIZE) &&
+		memcmp(bytes + CLUSTER_AT, identity->cluster_id, BLX__CLUSTER_ID_LEN) == 0;
 
-	if (blx__load_u64(watermark->bytes) == identity->instance) {
-		return true;
+	watermark->is_of_another = blx__load_u64(bytes) != identity->instance;
+	for (size_t i = 0; i < BLX__GROUPS_MAX; i++) {
+		watermark->entries[i].term = blx__load_u64(bytes + 8 + 16 * i);
+		watermark->entries[i].index = blx__load_u64(bytes + 16 + 16 * i);
+		watermark->voters[i] = has_voters ? blx__load_u32(bytes + VOTERS_AT + 4 * i) : 0;
 	}
-	blx__log(BLX__LOG_WARN, "node",
-		"%s replaces the watermark %s of another data directory. That is expected after a "
-		"join or a recovery; otherwise check the data directory, and give each member its "
-		"own watermark",
-		identity->name, watermark->path);
-	return false;
 }
 
 int blx__watermark_open(
 	struct blx__watermark *watermark, const struct blx__group *system, const char *path)
 {
-	size_t i;
-
 	if (path == NULL) {
 		return 0;
 	}
@@ -74,16 +75,8 @@ int blx__watermark_open(
 	if (watermark->path == NULL) {
 		return BLX_ENOMEM;
 	}
-	if (file_read(watermark) && is_own(watermark)) {
-		bool has_voters = is_intact(watermark, BLX__WATERMARK_SIZE);
-
-		for (i = 0; i < BLX__GROUPS_MAX; i++) {
-			watermark->entries[i].term = blx__load_u64(watermark->bytes + 8 + 16 * i);
-			watermark->entries[i].index = blx__load_u64(watermark->bytes + 16 + 16 * i);
-			watermark->voters[i] =
-				has_voters ? blx__load_u32(watermark->bytes + VOTERS_AT + 4 * i)
-					   : 0;
-		}
+	if (file_read(watermark)) {
+		file_take(watermark);
 	}
 	return 0;
 }
@@ -98,11 +91,23 @@ void blx__watermark_finish(struct blx__watermark *watermark)
 	blx__free(watermark->path);
 }
 
-/* The lost entry leaves the file, so that a restart accepts the loss, unless the voters
- * have changed. */
+static bool is_lost_by_all(const struct blx__watermark *watermark, struct blx__group *group)
+{
+	return !watermark->has_old_voters[group->info.number] &&
+	       blx__rollback_is_lost_by_all(group, watermark->entries[group->info.number]);
+}
+
+static void forget_entry(struct blx__watermark *watermark, const struct blx__group *group)
+{
+	watermark->entries[group->info.number] = (struct blx__io_floor){0};
+	watermark->is_due = true;
+}
+
 void blx__watermark_check(struct blx__watermark *watermark, struct blx__group *group)
 {
-	struct blx__io_floor *entry = &watermark->entries[group->info.number];
+	const struct blx__io_floor *entry = &watermark->entries[group->info.number];
+
+	PRE(!watermark->is_of_another);
 
 	if (entry->index == 0 || !blx__rollback_check(group, *entry, watermark->path, true)) {
 		return;
@@ -113,23 +118,31 @@ void blx__watermark_check(struct blx__watermark *watermark, struct blx__group *g
 			"restart accepts the loss; if no member has entry %" PRIu64
 			", run \"blixard recover\"",
 			group->info.identity->name, group->info.number, entry->index);
-		return;
 	}
-	*entry = (struct blx__io_floor){0};
-	watermark->is_due = true;
+	/* Below cluster version 6 the file has no voters, and the other members may not answer. */
+	if (watermark->voters[group->info.number] == 0 || is_lost_by_all(watermark, group)) {
+		forget_entry(watermark, group);
+	}
 }
 
 void blx__watermark_note(struct blx__watermark *watermark, struct blx__group *group)
 {
 	struct blx__io_floor durable = blx__rollback_durable(group);
 	unsigned number = group->info.number;
+	struct blx__io_floor *entry = &watermark->entries[number];
 	uint32_t voters;
 
-	if (watermark->path == NULL || durable.index < watermark->entries[number].index) {
+	if (watermark->path == NULL) {
 		return;
 	}
-	if (durable.index > watermark->entries[number].index) {
-		watermark->entries[number] = durable;
+	if (durable.index < entry->index && durable.term <= entry->term) {
+		if (is_lost_by_all(watermark, group)) {
+			forget_entry(watermark, group);
+		}
+		return;
+	}
+	if (durable.index != entry->index) {
+		*entry = durable;
 		watermark->is_due = true;
 	}
 	voters = blx__watermark_digest(group);
@@ -219,6 +232,8 @@ bool blx__watermark_flush(struct blx__watermark *watermark)
 	}
 	bytes_seal(watermark, BLX__WATERMARK_SIZE_V5);
 	if (has_voters) {
+		memcpy(watermark->bytes + CLUSTER_AT, watermark->system->info.identity->cluster_id,
+			BLX__CLUSTER_ID_LEN);
 		bytes_seal(watermark, BLX__WATERMARK_SIZE);
 	}
 	watermark->is_due = false;

@@ -7,14 +7,19 @@
  * The file names only entries that are already durable. So it needs no sync, and one that is old,
  * torn, missing or of another member causes no alert.
  *
+ * A start proves nothing, so it takes no entry out of the file. An entry goes when the log has
+ * passed it, or when each voter has said that it lacks it too. Only then a restart accepts a loss.
+ *
  * The file also has a digest of each group's voters. A log that lacks the file's entry and has
  * other voters may find a majority among those, beside the real one. Such a replica never accepts
- * its loss. If it would lead alone, the member does not start. Loop thread only.
+ * its loss. If it would lead alone, the member does not start, whichever directory of the cluster
+ * has written the file. Loop thread only.
  */
 #ifndef BLX_GROUP_WATERMARK_H
 #define BLX_GROUP_WATERMARK_H
 
 #include "cluster/group/io/io_meta.h"
+#include "cluster/net/identity.h"
 #include "core/base/groups.h"
 #include "core/os/env.h"
 
@@ -25,9 +30,9 @@ struct blx__group;
 
 /* The file: u64 instance of the data directory, u64 term and u64 index for each group, and u32
  * CRC-32C of all that. From cluster version 6, a u32 digest of the voters follows for each group,
- * and another CRC-32C of all before it. */
+ * then the id of the cluster, and another CRC-32C of all before it. */
 #define BLX__WATERMARK_SIZE_V5 (8 + BLX__GROUPS_MAX * 16 + 4)
-#define BLX__WATERMARK_SIZE    (BLX__WATERMARK_SIZE_V5 + BLX__GROUPS_MAX * 4 + 4)
+#define BLX__WATERMARK_SIZE    (BLX__WATERMARK_SIZE_V5 + BLX__GROUPS_MAX * 4 + BLX__CLUSTER_ID_LEN + 4)
 
 /* Zeroed: there is none. */
 struct blx__watermark {
@@ -36,6 +41,7 @@ struct blx__watermark {
 	struct blx__io_floor entries[BLX__GROUPS_MAX];
 	uint32_t voters[BLX__GROUPS_MAX];     /* digests; 0: unknown */
 	bool has_old_voters[BLX__GROUPS_MAX]; /* the log had, when the member was opened */
+	bool is_of_another;                   /* directory; until the voters are checked */
 	bool is_due;                          /* the file lacks some of the entries */
 	bool is_warned;                       /* of a failed write */
 	bool is_busy;                         /* a worker has the following */
@@ -52,8 +58,9 @@ int blx__watermark_open(
 	struct blx__watermark *watermark, const struct blx__group *system, const char *path);
 void blx__watermark_finish(struct blx__watermark *watermark);
 
-/* In watermark_voters.c: compares the voters in the log with the file. Call when the log is open,
- * before its groups are taken. BLX_ECLUSTER: a replica would lead alone by old voters. */
+/* In watermark_voters.c: compares the voters in the log with the file, and then forgets a file of
+ * another directory. Call when the log is open, before its groups are taken. BLX_ECLUSTER: a
+ * replica would lead alone by old voters. */
 int blx__watermark_check_voters(struct blx__watermark *watermark, blx_error *error);
 
 /* Likewise: returns the digest of the committed voters. 0: they are unknown, or the cluster version

@@ -8,6 +8,9 @@
 #include "cluster/wal/peek.h"
 #include "core/base/codec.h"
 #include "core/base/crc32c.h"
+#include "core/base/log.h"
+
+#include <string.h>
 
 /* The cluster version. Older releases take a longer file for another kind of file. */
 #define FORMAT_VOTERS 6
@@ -76,12 +79,29 @@ static int check_group(struct blx__watermark *watermark, unsigned number, blx_er
 		info->data_dir);
 }
 
+/* Its entries were on another disk, so they are no receipts of this one. */
+static void forget_other(struct blx__watermark *watermark)
+{
+	blx__log(BLX__LOG_WARN, "node",
+		"%s replaces the watermark %s of another data directory. That is expected after a "
+		"join or a recovery; otherwise check the data directory, and give each member its "
+		"own watermark",
+		watermark->system->info.identity->name, watermark->path);
+	memset(watermark->entries, 0, sizeof watermark->entries);
+	memset(watermark->voters, 0, sizeof watermark->voters);
+	memset(watermark->has_old_voters, 0, sizeof watermark->has_old_voters);
+	watermark->is_of_another = false;
+}
+
 int blx__watermark_check_voters(struct blx__watermark *watermark, blx_error *error)
 {
 	int rv = 0;
 
 	for (unsigned i = 0; rv == 0 && i < BLX__GROUPS_MAX; i++) {
 		rv = watermark->voters[i] != 0 ? check_group(watermark, i, error) : 0;
+	}
+	if (rv == 0 && watermark->is_of_another) {
+		forget_other(watermark);
 	}
 	return rv;
 }

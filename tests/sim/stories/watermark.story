@@ -23,6 +23,14 @@ its disk went back
 > who BC
 none of them leads, 0 of 2 know a leader
 
+# A restart does not accept the loss while a voter that may have the writes is away.
+
+> kill C
+> start C
+> run 5000
+> who BC
+none of them leads, 0 of 2 know a leader
+
 # It does vote for a member that has them.
 
 > kill B
