@@ -319,6 +319,14 @@ char *blx__group_snapshots(const struct blx__group *group);
 /* Returns the path of a file in that directory, likewise. */
 char *blx__group_snapshot_file(const struct blx__group *group, const char *name);
 
+/* Returns the path of the snapshot from which the log continues, likewise. NULL also if there is
+ * none. */
+char *blx__group_snapshot_path(const struct blx__group *group);
+
+/* Tells the system group what of its data directory is gone, such as "the data directory". The
+ * text must be static. NULL: nothing. A sole voter then refuses writes; any other member stops. */
+void blx__group_note_loss(struct blx__group *group, const char *loss);
+
 /* ---- leader and progress: state.c ---- */
 
 /* Returns whether the group accepts no more requests. */

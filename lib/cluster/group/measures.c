@@ -128,9 +128,9 @@ static void add_disk(const struct blx__group *group, struct blx__metrics *out)
 	blx__metric_gauge(out, "disk_is_low", group->disk.low, "1 if little space is left.");
 	blx__metric_gauge(out, "disk_is_full", group->disk.full,
 		"1 if this member accepts no writes for lack of space.");
-	blx__metric_gauge(out, "data_dir_is_lost", group->disk.is_lost,
-		"1 if the data directory was deleted or replaced. Only a sole voter keeps "
-		"running.");
+	blx__metric_gauge(out, "data_dir_is_lost", group->disk.loss != NULL,
+		"1 if the data directory was deleted or replaced, or a file in it. Only a sole "
+		"voter keeps running.");
 	blx__metric_counter(out, "snapshots_taken_total", group->counters.snapshots_taken,
 		"Snapshots that this member wrote.");
 	blx__metric_counter(out, "snapshots_installed_total", group->counters.snapshots_installed,
@@ -161,7 +161,7 @@ struct blx__disk_stats blx__group_disk_stats(const struct blx__group *group)
 	return (struct blx__disk_stats){.is_full = disk->full,
 		.is_low = disk->low,
 		.is_late = disk->late,
-		.is_lost = disk->is_lost,
+		.is_lost = disk->loss != NULL,
 		.went_back = group->rollback.is_detected,
 		.why = disk->why.message,
 		.free_bytes = disk->free_bytes,

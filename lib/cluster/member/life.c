@@ -2,6 +2,7 @@
 /* How a member is opened, started, run and freed. end.c stops it. */
 #include "cluster/group/clone_v5.h"
 #include "cluster/group/divergence.h"
+#include "cluster/member/dir_watch.h"
 #include "cluster/member/impl.h"
 #include "cluster/member/pilot.h"
 #include "cluster/member/refill.h"
@@ -245,9 +246,8 @@ static int node_open(struct blx__node *node, blx_error *error)
 	if (rv == 0) {
 		rv = blx__watermark_check_voters(&node->integrity.watermark, error);
 	}
-	if (rv == 0) {
-		rv = open_snapshots(node, error);
-	}
+	rv = rv != 0 ? rv : open_snapshots(node, error);
+	rv = rv != 0 ? rv : blx__dir_watch_open(node, error);
 	if (rv == 0) {
 		rv = blx__replica_begin_machine(&node->system);
 		if (rv == 0) {

@@ -3,7 +3,8 @@
  * The snapshots in which a rebuild sets replicas aside. A stopped member cannot know whether its
  * replica is the last one of its group. So the rebuild writes such a file before it empties the
  * replica, the member deletes the file once the group does without it (member/refill.h), and until
- * then a recovery reads it (offline/sources.h). All calls block.
+ * then a recovery reads it (offline/sources.h). A running member that loses a file writes them too
+ * (member/dir_watch.h). All calls block.
  *
  *	before-rebuild-<group, 3 digits>-<name of a snapshot>     in the data directory
  */

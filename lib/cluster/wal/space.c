@@ -346,6 +346,8 @@ void blx__wal_stats_get(const struct blx__wal *wal, struct blx__wal_stats *ret_s
 {
 	*ret_stats = wal->stats;
 	ret_stats->segments = wal->current + 1 - wal->oldest;
+	ret_stats->first_needed = wal->needed;
+	ret_stats->current = wal->current;
 	ret_stats->disk_bytes = disk_bytes(wal);
 	ret_stats->live_bytes = wal->live_before + wal->used;
 	ret_stats->segment_size = wal->keeper.segment_size;

@@ -232,6 +232,8 @@ struct blx__wal_stats {
 	uint64_t syncs; /* writes to the disk that were made durable */
 	uint64_t records;
 	uint64_t segments;
+	uint64_t first_needed; /* the number of the oldest segment that a start needs */
+	uint64_t current;      /* that of the newest; 0: there is none */
 	uint64_t segments_recycled;
 	uint64_t write_ns_max; /* the longest write with its sync */
 	uint64_t disk_bytes;   /* size of all segments */

@@ -34,7 +34,8 @@ static void check_files(struct exam *exam, const char *name, const json_t *scrap
 	check_expiry(exam, CA, name, blx__scrape_value(scrape, "ca_left_seconds"));
 	if (blx__scrape_value(scrape, "data_dir_is_lost") > 0) {
 		blx__exam_add(exam, CRITICAL, DATA_DIR,
-			"the data directory of %s was deleted or replaced: it refuses writes",
+			"the data directory of %s was deleted or replaced, or a file in it: it "
+			"refuses writes",
 			name);
 	}
 }

@@ -28,6 +28,33 @@ rm "$dir"/c/wal/*
 expect 4 "remove this member and join again" "$BLIXARD" node run --data-dir "$dir/c" \
 	--socket "$dir/c.sock"
 
+echo "-- a cleanup removes the segments of all members: they stop, and a recovery loses nothing"
+stop a b
+found x y z
+for name in x y z; do member $name; done
+settled x
+on x kv put /k precious
+rm "$dir"/[xyz]/wal/*.seg
+for name in x y z; do
+	until_true 30 has_ended "${pid_of[$name]}"
+	grep -q "a file of the log in the data directory" "$dir/$name.log" || fail "$(cat "$dir/$name.log")"
+done
+recovers() { # NAME OPTION...
+	"$BLIXARD" recover "${@:2}" --accept-loss --i-understand --data-dir "$dir/$1" --name "$1" --member "$1=127.0.0.1:$(port)"
+	member "$1"
+	ready "$1"
+	expect 0 precious on "$1" kv get --consistent /k
+}
+recovers r --from "$dir/x" --from "$dir/y" --from "$dir/z"
+
+echo "-- a sole voter saves its data, too, if its snapshot goes"
+rm "$dir"/r/snapshots/*
+until_true 30 status_is r disk.state lost
+expect 1 "a snapshot in the data directory" on r kv put /k 2
+stop r
+recovers t --from "$dir/r"
+stop t
+
 echo "-- a sole voter has the only copy in memory, so it stays and refuses writes"
 found s
 member s

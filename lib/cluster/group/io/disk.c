@@ -272,10 +272,6 @@ static void look_run(struct blx__work *work)
 	const struct blx__files *files = disk->group->info.env->files;
 	const char *dir = disk->group->info.data_dir;
 
-	disk->found_lost = blx__data_dir_is_lost(&disk->dir, files, dir);
-	if (disk->found_lost) {
-		return;
-	}
 	if (disk->log_want > 0) {
 		blx__space_reserve_spend(files, dir, disk->log_want, RESERVE_LEAST);
 	}
@@ -317,36 +313,36 @@ static void low_check(struct blx__disk *disk)
 
 int blx__disk_lost(const struct blx__disk *disk, blx_error *why)
 {
-	if (!shared(disk)->is_lost) {
+	if (shared(disk)->loss == NULL) {
 		return 0;
 	}
 	return blx__error_set(why, BLX_EIO,
-		"the data directory %.200s was deleted or replaced; move it back, or save the "
-		"values "
-		"with \"blixard kv export\" before the member stops",
-		disk->group->info.data_dir);
+		"%s %.200s was deleted or replaced; move it back, or save the values with "
+		"\"blixard kv export\" before the member stops",
+		shared(disk)->loss, disk->group->info.data_dir);
 }
 
 /* A sole voter may have the only copy of the data in its memory, so it keeps serving reads. */
-static void lost_check(struct blx__disk *disk)
+void blx__group_note_loss(struct blx__group *group, const char *loss)
 {
-	struct blx__group *group = disk->group;
+	struct blx__disk *disk = &group->disk;
 	const struct blx__members *members = blx__group_members(group);
 	const struct blx__member *self = blx__members_find(members, group->info.identity->id);
-	bool is_news = disk->found_lost && !disk->is_lost;
+	bool is_news = loss != NULL && disk->loss == NULL;
 	blx_error why = BLX_ERROR_INIT;
 
-	disk->is_lost = disk->found_lost;
+	PRE(group->info.system == NULL);
+
+	disk->loss = loss;
 	if (is_news && self != NULL && self->role == BLX__VOTER &&
 		blx__members_voters(members) == 1) {
 		(void)blx__disk_lost(disk, &why);
 		blx__log(BLX__LOG_ERROR, "node", "%s refuses writes: %s", self->name, why.message);
 	} else if (is_news) {
 		(void)blx__error_set(&why, BLX_EIO,
-			"the data directory %.200s was deleted or replaced; move the original back "
-			"and "
-			"start %s again, or remove it from the cluster and join again",
-			group->info.data_dir, group->info.identity->name);
+			"%s %.200s was deleted or replaced; move the original back and start %s "
+			"again, or remove it from the cluster and join again",
+			loss, group->info.data_dir, group->info.identity->name);
 		blx__group_fail(group, &why);
 	}
 }
@@ -366,7 +362,6 @@ static void on_looked(struct blx__work *work)
 	disk->budget.capacity = disk->found_capacity;
 	blx__wal_set_free(group->info.wal, disk->free_bytes);
 	low_check(disk);
-	lost_check(disk);
 }
 
 bool blx__disk_idle(const struct blx__disk *disk)
@@ -427,8 +422,9 @@ static void look(struct blx__disk *disk, uint64_t now)
 	follow_state(disk, state, now);
 	blx__wal_set_limit(disk->group->info.wal, limit_of(disk, state));
 	blx__wal_set_slack(disk->group->info.wal, slack_of(disk, limit_of(disk, state)));
-	if (disk->looking || (disk->looked_ns != 0 &&
-				     now - disk->looked_ns < (uint64_t)LOOK_MS * BLX__NS_PER_MS)) {
+	if (disk->looking || disk->loss != NULL ||
+		(disk->looked_ns != 0 &&
+			now - disk->looked_ns < (uint64_t)LOOK_MS * BLX__NS_PER_MS)) {
 		return;
 	}
 	INVARIANT(!disk->looking); /* the worker writes what is set below */

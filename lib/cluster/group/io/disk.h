@@ -33,7 +33,6 @@
 #define BLX_GROUP_DISK_H
 
 #include "cluster/group/io/disk_budget.h"
-#include "cluster/wal/data_dir.h"
 #include "cluster/wal/wal.h"
 #include "core/base/error.h"
 #include "core/os/env.h"
@@ -105,9 +104,7 @@ struct blx__disk {
 	uint64_t found_free; /* written by the worker until it is done */
 	uint64_t found_reserve;
 	uint64_t found_capacity;
-	bool found_lost;
-	struct blx__dir_files dir; /* the worker's */
-	bool is_lost;              /* the data directory was deleted or replaced */
+	const char *loss; /* static; what was deleted or replaced. NULL: nothing */
 	uint64_t free_bytes;
 	uint64_t reserve_bytes; /* current size of the reserve */
 };
