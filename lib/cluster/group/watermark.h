@@ -32,7 +32,8 @@ struct blx__group;
  * CRC-32C of all that. From cluster version 6, a u32 digest of the voters follows for each group,
  * then the id of the cluster, and another CRC-32C of all before it. */
 #define BLX__WATERMARK_SIZE_V5 (8 + BLX__GROUPS_MAX * 16 + 4)
-#define BLX__WATERMARK_SIZE    (BLX__WATERMARK_SIZE_V5 + BLX__GROUPS_MAX * 4 + BLX__CLUSTER_ID_LEN + 4)
+#define BLX__WATERMARK_TAIL    (BLX__GROUPS_MAX * 4 + BLX__CLUSTER_ID_LEN + 4)
+#define BLX__WATERMARK_SIZE    (BLX__WATERMARK_SIZE_V5 + BLX__WATERMARK_TAIL)
 
 /* Zeroed: there is none. */
 struct blx__watermark {
