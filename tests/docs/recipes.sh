@@ -70,7 +70,7 @@ install_hosts() {
 }
 
 two_hosts() {
-	open_recipe operate/hosts.md "Two hosts and a small third voter"
+	open_recipe operate/two-hosts.md "Two hosts and a small third voter"
 	run_block
 	run_block
 	run_block copy_token

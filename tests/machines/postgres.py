@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Debian's PostgreSQL by the recipes of docs/operate/data.md: the events that strike it, and the checks after each."""
+"""Debian's PostgreSQL by the recipes of docs/operate/: the events that strike it, and the checks after each."""
 import time
 
 from machine import CLUSTER, REPLICATION, Failure, check, cut_power, wait_for
@@ -10,6 +10,7 @@ PACKAGES = ["acl", "attr", "drbd-utils", "e2fsprogs", "nfs-kernel-server", "post
 EVENTS = ["migration", "drain", "reboot", "power_cut", "power_cut_all", "partition"]
 
 PAGE = "operate/data.md"
+SHARED_PAGE = "operate/shared-storage.md"
 LOG = "/var/log/postgresql/postgresql-15-main.log"
 AS_POSTGRES = "setpriv --reuid postgres --regid postgres --clear-groups /usr/lib/postgresql/15/bin"
 # Before a recovery, the server would sync a thousand files one by one.
@@ -228,7 +229,7 @@ class Nfs(Database):
 
     def set_up(self, changes):
         self.rig.n3.write("/etc/nfs.conf.d/rig.conf", NFS_SETTINGS)
-        self.rig.follow(PAGE, "PostgreSQL on NFS", COPY_ON_SERVER | (changes or {}))
+        self.rig.follow(SHARED_PAGE, "PostgreSQL on NFS", COPY_ON_SERVER | (changes or {}))
 
     def check_resets(self, owner, began, resets):
         found = resets[0][1] if resets else None
@@ -238,8 +239,8 @@ class Nfs(Database):
 
 class Drbd(Database):
     def set_up(self, changes):
-        self.rig.follow(PAGE, "Set up the resource", {"apt-get install drbd-utils\n": ""})
-        self.rig.follow(PAGE, "PostgreSQL on DRBD", changes)
+        self.rig.follow(SHARED_PAGE, "Set up the resource", {"apt-get install drbd-utils\n": ""})
+        self.rig.follow(SHARED_PAGE, "PostgreSQL on DRBD", changes)
 
     def wait_for_copies(self):
         def are_current():
@@ -297,7 +298,7 @@ class Drbd(Database):
             "Split-Brain detected" in host.run("dmesg") for host in self.rig.hosts), interval=2)
         self.client.wait_for_rows(other)
         check(self.rig.query("svc data postgres")["current"] == [other.name], f"not only {other} counts as current")
-        self.rig.follow(PAGE, "Split brain", {"n1\ndrbdadm disconnect": f"{owner}\ndrbdadm disconnect",
-                                                   "n2\ndrbdadm adjust": f"{other}\ndrbdadm adjust"})
+        self.rig.follow(SHARED_PAGE, "Split brain", {"n1\ndrbdadm disconnect": f"{owner}\ndrbdadm disconnect",
+                                                     "n2\ndrbdadm adjust": f"{other}\ndrbdadm adjust"})
         self.wait_for_copies()
         self.migration(other)  # so that the checks read the repaired copy

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Three machines as in docs/operate/hosts.md: n1 and n2 run services, and n3 votes and can serve NFS."""
+"""Three machines as in docs/operate/two-hosts.md: n1 and n2 run services, and n3 votes and can serve NFS."""
 import json
 import re
 import time

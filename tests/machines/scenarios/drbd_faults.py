@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""PostgreSQL on DRBD, through the further faults and the repairs of docs/operate/data.md."""
+"""PostgreSQL on DRBD, through the further faults and the repairs of docs/operate/shared-storage.md."""
 import postgres
 
 PACKAGES = postgres.PACKAGES
