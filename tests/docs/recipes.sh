@@ -117,7 +117,7 @@ upgrade() {
 	runs_web 1 || owner=2
 	before=$(host_in $owner systemctl show -P InvocationID nginx.service)
 	until_true 30 has_version "== 3"
-	open_recipe operate/hosts.md Upgrade
+	open_recipe upgrading.md Upgrade
 	run_block
 	run_block install_release
 	run_block
