@@ -109,6 +109,42 @@ Test(outcomes, a_failed_restart_is_told_when_the_service_runs_again, .init = beg
 	OK(blx_service_start(client, "web", &waiting, &error));
 }
 
+/* The sixth failure begins a back-off of 32 s. */
+static void fail_six_times(void)
+{
+	refusals = 6;
+	cr_assert_eq(blx_service_start(client, "web", &waiting, &error), BLX_EFAILED);
+	while (refusals > 0) {
+		rig_sleep(500);
+	}
+	rig_sleep(1000);
+	waiting.timeout_ms = 5000;
+}
+
+Test(outcomes, a_start_during_the_back_off_tries_now_and_tells_of_that_try, .init = begin,
+	.fini = rig_end)
+{
+	fail_six_times();
+	refusals = 1;
+	cr_assert_eq(blx_service_start(client, "web", &waiting, &error), BLX_EFAILED);
+	cr_assert_eq(refusals, 0);
+	OK(blx_service_start(client, "web", &waiting, &error));
+	cr_assert_eq(starts, 1);
+}
+
+/* The record says Failed until the host's own try has lasted for 30 s. */
+Test(outcomes, a_start_does_not_interrupt_the_try_of_the_host, .init = begin, .fini = rig_end)
+{
+	fail_six_times();
+	while (starts == 0) {
+		rig_sleep(500);
+	}
+	OK(blx_service_start(client, "web", &waiting, &error));
+	cr_assert_eq(starts, 1);
+	OK(blx_service_restart(client, "web", &waiting, &error));
+	cr_assert_eq(starts, 2);
+}
+
 static void stop_and_start(void)
 {
 	OK(blx_service_stop(client, "web", NULL, &error));

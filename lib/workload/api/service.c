@@ -14,6 +14,8 @@
 #include "workload/leader/decide/hand.h"
 #include "store/record/service/unit_report.h"
 #include "store/record/service/outcome.h"
+#include "store/record/service/retry.h"
+#include "store/record/service/waiver.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,12 +32,48 @@ int blx__service_absent(blx_error *error, const char *name)
 }
 
 struct wish {
+	blx_client *client;
+	uint64_t until_ns;
 	const char *name;
 	const char *node; /* NULL: any */
 	bool is_forced;
 	blx__change_fn *change;
 	int64_t request; /* that the change has made or found open; 0: none */
 };
+
+/* if_unknown is the result if the client may not read the version, or the read fails. */
+static bool has_version(const struct wish *wish, long version, bool if_unknown)
+{
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	blx_value *value = NULL;
+	char text[24] = "";
+	int rv;
+
+	opts.timeout_ms = blx__left_ms(wish->until_ns);
+	rv = blx__cancel_keep(
+		blx_get_consistent(wish->client, "/:config/version", &opts, &value, NULL, NULL));
+	if (rv != 0) {
+		return rv != BLX_ENOENT && if_unknown;
+	}
+	(void)snprintf(text, sizeof text, "%.*s", (int)blx_value_len(value),
+		(const char *)blx_value_data(value));
+	blx_value_free(value);
+	return strtol(text, NULL, 10) >= version;
+}
+
+/* Returns whether the owner would start the failed service again by itself, after its back-off. A
+ * host below cluster version 6 would take a retry for a restart. Stored outcomes prove that
+ * version. */
+static bool may_retry(const struct blx__service *service, const struct wish *wish)
+{
+	return service->wanted == BLX_SERVICE_RUNNING && service->owner[0] != '\0' &&
+	       service->seen == BLX_SERVICE_FAILED && service->restart <= service->restarted &&
+	       service->reason != BLX_REASON_DEPENDENCY_PENDING && service->migration[0] == '\0' &&
+	       !service->vm && !blx__service_is_job(service) &&
+	       !blx__service_is_suspended(service) &&
+	       (service->requests.outcomes_count > 0 ||
+		       has_version(wish, BLX__FORMAT_OUTCOMES, false));
+}
 
 static int change_start(void *record, int exists, void *data, blx_error *error)
 {
@@ -51,6 +89,14 @@ static int change_start(void *record, int exists, void *data, blx_error *error)
 		return blx__error_set(error, BLX_ECONFLICT,
 			"start %s on %s: it is on %s; migrate it", wish->name, wish->node,
 			service->owner);
+	}
+	if (may_retry(service, wish)) {
+		service->restart = service->restarted + 1;
+		service->restart_digest = blx__retry_digest(service->restart);
+		if (wish->node == NULL) { /* the failures still count for failures_max */
+			(void)blx__service_add_request(service);
+			return 0;
+		}
 	}
 	if (service->wanted == BLX_SERVICE_RUNNING && wish->node == NULL) {
 		bool is_pinned = service->prefer[0] != '\0' &&
@@ -123,26 +169,6 @@ static int change_and_note(void *record, int exists, void *data, blx_error *erro
 	return rv;
 }
 
-/* In a cluster of an older version no start waits for gates, and no record has their digest. */
-static bool may_wait_for_gates(blx_client *client, uint64_t until_ns)
-{
-	blx_read_opts opts = BLX_READ_OPTS_INIT;
-	blx_value *value = NULL;
-	char text[24] = "";
-	int rv;
-
-	opts.timeout_ms = blx__left_ms(until_ns);
-	rv = blx__cancel_keep(
-		blx_get_consistent(client, "/:config/version", &opts, &value, NULL, NULL));
-	if (rv != 0) {
-		return rv != BLX_ENOENT; /* the client may lack the right to read it */
-	}
-	(void)snprintf(text, sizeof text, "%.*s", (int)blx_value_len(value),
-		(const char *)blx_value_data(value));
-	blx_value_free(value);
-	return strtol(text, NULL, 10) >= BLX__FORMAT_HOST_REPORTS;
-}
-
 /* False also if that is not known: the client may lack the right to read the node's report. */
 static bool is_forbidden_on(
 	blx_client *client, const char *name, const char *node, uint64_t until_ns)
@@ -197,7 +223,7 @@ static int want(blx_client *client, const char *name, const blx_service_opts *us
 
 	struct blx__request_wait wait = {.name = name,
 		.wanted = change == change_stop ? BLX_SERVICE_STOPPED : BLX_SERVICE_RUNNING};
-	struct wish wish = {.name = name, .change = change};
+	struct wish wish = {.client = client, .name = name, .change = change};
 	blx_service_opts opts;
 	blx_error why = BLX_ERROR_INIT;
 	int rv;
@@ -209,7 +235,7 @@ static int want(blx_client *client, const char *name, const blx_service_opts *us
 	if (opts.node != NULL && strlen(opts.node) >= BLX_NAME_SIZE) {
 		return blx__error_set(error, BLX_EINVAL, "%.64s: no such node", opts.node);
 	}
-	wait.until_ns = blx__until_ns(opts.timeout_ms);
+	wait.until_ns = wish.until_ns = blx__until_ns(opts.timeout_ms);
 	wait.opts = &opts;
 	if (opts.node != NULL && client != NULL &&
 		blx__record_check(client, BLX_RECORD_HOST, opts.node,
@@ -223,7 +249,10 @@ static int want(blx_client *client, const char *name, const blx_service_opts *us
 			return rv;
 		}
 	}
-	wish.is_forced = opts.force && client != NULL && may_wait_for_gates(client, wait.until_ns);
+	/* In a cluster of an older version no start waits for gates, and no record has their
+	 * digest. */
+	wish.is_forced =
+		opts.force && client != NULL && has_version(&wish, BLX__FORMAT_HOST_REPORTS, true);
 	rv = blx__record_change(
 		client, BLX_RECORD_SERVICE, name, wait.until_ns, change_and_note, &wish, &why);
 	if (rv != 0) {

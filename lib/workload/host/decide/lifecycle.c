@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/time.h"
+#include "store/record/service/retry.h"
 #include "workload/host/decide/data_steps.h"
 #include "workload/host/decide/stay_host.h"
 
@@ -449,6 +450,21 @@ static bool is_restart_done(const struct blx__poll *poll)
 	       (poll->status->restarts == 0 || !poll->wish->is_outdated);
 }
 
+/* A unit that is up fulfils a retry. Its earlier crashes are not the outcome of that request. */
+static void note_retry(struct blx__lifecycle *state, const struct blx__poll *poll)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+	const blx_unit_status *status = poll->view->status;
+
+	if (blx__poll_is_restart_due(poll) &&
+		wish->restart_digest == blx__retry_digest(wish->restart) &&
+		blx__agent_wish_is_to_run(wish) && !blx__poll_is_calling(poll) && status != NULL &&
+		blx__unit_is_up(status)) {
+		state->restarted = wish->restart;
+		state->crashed = false;
+	}
+}
+
 /* The unit runs on, and is supervised as if nobody had asked for the restart. */
 static bool restart_awaits_program(const struct blx__poll *poll)
 {
@@ -483,11 +499,13 @@ static void on_poll(struct blx__lifecycle *state, const struct blx__lifecycle_ev
 	struct blx__poll poll = {
 		.state = state, .view = view, .wish = event->wish, .now_ns = event->now_ns};
 	const struct blx__transition *row;
-	bool awaits_program = restart_awaits_program(&poll);
 	struct blx__agent_wish wish;
+	bool awaits_program;
 
 	PRE(view->wish == event->wish);
 
+	note_retry(state, &poll);
+	awaits_program = restart_awaits_program(&poll);
 	note_end(state, event);
 	note_upgrade(state, event);
 	note_cause(state, event);

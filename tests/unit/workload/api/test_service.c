@@ -4,6 +4,7 @@
 #include "client/kit/load.h"
 #include "core/base/mem.h"
 #include "one.h"
+#include "store/record/service/retry.h"
 #include "support/quoted.h"
 #include "support/test.h"
 #include "workload/api/service.h"
@@ -322,10 +323,8 @@ Test(service, a_start_forgets_why_there_was_no_place_before, .init = begin, .fin
 	blx_watch_free(watch);
 }
 
-Test(service, a_wait_is_told_what_came_of_it, .init = begin, .fini = end)
+static void has_failed(void)
 {
-	blx_service_opts opts = BLX_SERVICE_OPTS_INIT;
-
 	define("web");
 	get("web");
 	service.wanted = BLX_SERVICE_RUNNING;
@@ -335,6 +334,29 @@ Test(service, a_wait_is_told_what_came_of_it, .init = begin, .fini = end)
 	(void)strcpy(service.node, "n1");
 	(void)strcpy(service.seen_node, "n1");
 	(void)strcpy(service.detail, "start web.service: it failed: exit-code");
+	service.failures = 3;
+	put("web");
+}
+
+Test(service, a_start_after_a_failure_asks_for_one_retry, .init = begin, .fini = end)
+{
+	has_failed();
+	for (int i = 0; i < 2; i++) {
+		cr_assert_eq(blx_service_start(one.client, "web", NULL, &one.error), 0);
+		get("web");
+		cr_assert_eq(service.restart, 1);
+		cr_assert_eq(service.restart_digest, blx__retry_digest(1));
+		cr_assert_eq(service.requests.start_request, 1);
+		cr_assert_eq(service.failures, 3);
+	}
+}
+
+Test(service, in_a_maintenance_a_start_tells_of_the_failure, .init = begin, .fini = end)
+{
+	blx_service_opts opts = BLX_SERVICE_OPTS_INIT;
+
+	has_failed();
+	service.maintenance = 1;
 	put("web");
 	opts.wait = 1;
 	opts.timeout_ms = ONE_LONG_MS;
