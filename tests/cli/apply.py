@@ -294,6 +294,14 @@ class Files(Applying):
         self.assertCountEqual(missing(), [node, service + "dbb"])
         self.assertEqual(missing(), [])
 
+    def test_a_dry_run_refuses_the_address_of_a_node_as_the_run_does(self):
+        self.blixard("kv", "put", "/:nodes/n1", '{"address": "192.0.2.5"}')
+        self.addCleanup(self.blixard, "kv", "rm", "/:nodes/n1")
+        for copies in ("", ", copies: 2"):
+            text = "services: {web: {address: 192.0.2.5/24, command: [/bin/web]%s}}" % copies
+            for words in (["--dry-run"], []):
+                self.assertIn("belongs to node n1", self.apply(text, *words, code=5).err)
+
     def test_a_new_service_starts_if_one_that_runs_comes_after_it(self):
         def started(text):
             return sorted(change["name"] for change in self.result(text, "--dry-run")["changes"]

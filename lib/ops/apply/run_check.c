@@ -103,6 +103,16 @@ static int pass_load_homes(struct pass *pass)
 	return rv;
 }
 
+/* The rules for a record read all other kinds of records, also the addresses of nodes. */
+static bool is_consulted(const struct run *run, size_t section, bool has_records)
+{
+	if (section == SECTION_FILES || section == SECTION_NODES) {
+		return run->desired->entries[section] != NULL ||
+		       (section == SECTION_NODES && has_records);
+	}
+	return section == SECTION_SETTINGS || has_records;
+}
+
 static int pass_load(struct pass *pass)
 {
 	const struct run *run = pass->run;
@@ -123,9 +133,7 @@ static int pass_load(struct pass *pass)
 	}
 	json_decref(status);
 	for (size_t i = 0; rv == 0 && i < SECTIONS; i++) {
-		if (i == SECTION_FILES || i == SECTION_NODES
-				? run->desired->entries[i] != NULL
-				: i == SECTION_SETTINGS || has_records) {
+		if (is_consulted(run, i, has_records)) {
 			rv = pass_load_section(pass, i);
 		}
 	}
