@@ -144,6 +144,9 @@ const char *record_state(const json_t *record)
 			     (status_is(record, "readiness", "NotReady") ||
 				     status_is(record, "reason", "CheckFailed"));
 
+	if (status_is(record, "state", "Running") && status_is(record, "wanted", "Stopped")) {
+		return "Stopping";
+	}
 	if (!status_is(record, "state", "Running") || is_own_report) {
 		return status_text(record, "state");
 	}

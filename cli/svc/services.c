@@ -75,12 +75,18 @@ static void hint_service(const struct ctx *ctx, const char *name, const blx_reco
 {
 	json_t *root = record_whole(service);
 	const char *node = status_text(root, "node");
-	const char *detail = status_text(root, "detail");
+	/* That failure is older than the request. */
+	bool is_retried = status_is(root, "state", "Failed") &&
+			  status_is(root, "wanted", "Running") &&
+			  status_integer(root, "restart") > status_integer(root, "restarted");
+	const char *detail = is_retried && !status_is(root, "reason", "DependencyPending")
+				     ? ""
+				     : status_text(root, "detail");
 	char *left = status_count(root, "left") > 0
 			     ? out_filled(root, "; may still run on {left:list}")
 			     : NULL;
 
-	progress_line(ctx, "%s: %s%s%s%s%s%s", name, status_text(root, "state"),
+	progress_line(ctx, "%s: %s%s%s%s%s%s", name, is_retried ? "Starting" : record_state(root),
 		node[0] != '\0' ? " on " : "", node, detail[0] != '\0' ? ": " : "", detail,
 		left != NULL ? left : "");
 	free(left);

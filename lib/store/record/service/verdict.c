@@ -405,6 +405,17 @@ static void append_node(char to[BLX_CAUSE_SIZE], enum blx__verdict_cause cause,
 	}
 }
 
+/* Only the fence ends the stop of an exclusive service on a host that does not report. */
+static void append_fence(char to[BLX_CAUSE_SIZE], const char *host, const struct blx__host *node)
+{
+	static const char fence[] =
+		"without its report, the stop waits until its lease and the fence have passed";
+
+	append(to, "; its node ", host, strlen(host));
+	append_trouble(to, " ", node);
+	append(to, "; ", fence, strlen(fence));
+}
+
 void blx__verdict_explain(enum blx__verdict_cause cause, struct blx__service_facts service,
 	const struct blx__verdict_words *words, char ret_cause[BLX_CAUSE_SIZE])
 {
@@ -431,6 +442,10 @@ void blx__verdict_explain(enum blx__verdict_cause cause, struct blx__service_fac
 	}
 	if (has_detail) {
 		append(ret_cause, "; ", words->detail, strlen(words->detail));
+	}
+	if (cause == BLX__BECAUSE_STOPPING && service.has_host && service.needs_lease &&
+		blx__node_condition_of(words->node) >= BLX__NODE_UNHEALTHY) {
+		append_fence(ret_cause, host, words->node);
 	}
 	blx__text_cut_whole(ret_cause);
 	POST((ret_cause[0] == '\0') == (cause == BLX__BECAUSE_READY));

@@ -106,6 +106,14 @@ static const struct {
 	{"{" WANTED ",'seen_node':'n1','detail':'recovered'}", "{" LOST ",'gone':true}", 0,
 		BLX_VERDICT_DOWN, "its node n1 was removed from the cluster; recovered"},
 
+	{"{'wanted':'Stopped','state':'Running','seen_node':'n1'}", "{" LOST ",'gone':true}", 0,
+		BLX_VERDICT_PENDING,
+		"it is being stopped; its node n1 was removed from the cluster; without its "
+		"report, "
+		"the stop waits until its lease and the fence have passed"},
+	{"{'wanted':'Stopped','state':'Running','seen_node':'n1','shared':true}", "{" LOST "}", 0,
+		BLX_VERDICT_PENDING, "it is being stopped"},
+
 	/* The replica. */
 	{"{" RUNS "}", "{}", BLX_VERDICT_OUTDATED, BLX_VERDICT_UNCONFIRMED,
 		"it was ready, but the replica of this member is outdated"},
