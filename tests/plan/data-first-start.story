@@ -35,6 +35,12 @@ when the directory /far on b is filled
 given far is to run data {"path":"/far"} constraints [{"kind":"not-node","values":["a"]}]
 then far runs on b within 3 s
 
+# A misspelt node has no data to wait for.
+given typo is to run data {"path":"/typo"} constraints [{"kind":"node","values":["bb"]}]
+then typo says it must run on bb, which is no node of this cluster; correct that name within 3 s
+when a client sets constraints of typo to [{"kind":"node","values":["b"]}]
+then typo runs on b within 3 s
+
 # A colocation waits for the reports, and follows the data.
 when the directory /shop on c is filled
 given web is to run cpu 100 colocation "shop" command ["/web"]

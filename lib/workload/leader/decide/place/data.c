@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workload/leader/decide/place/data.h"
 
+#include "core/base/texts.h"
 #include "core/base/time.h"
 #include "placement/place.h"
 #include "store/record/service/data_define.h"
@@ -353,6 +354,15 @@ static void explain_absence(const struct blx__hand *hand, const struct blx__plan
 	}
 }
 
+/* Only a name in the definition ties the service to that node, so nothing suggests data there. */
+static bool is_tied_by_unknown_name(const blx_place_plan *plan, const struct blx__service *service)
+{
+	const struct blx__data_tie *tie = &plan->request.data;
+
+	return tie->cause == BLX__TIE_FIRST && strcmp(service->seen_node, tie->nodes[0]) != 0 &&
+	       blx__model_node(plan->model, tie->nodes[0]) == NULL;
+}
+
 static void explain_tie(
 	const blx_place_plan *plan, const struct blx__hand *hand, struct blx__why *why)
 {
@@ -360,6 +370,14 @@ static void explain_tie(
 	bool needs_acceptance = blx__data_kind(&hand->service->data) == BLX__DATA_LOCAL;
 	char text[BLX_PLACE_REASON_SIZE];
 
+	if (is_tied_by_unknown_name(plan, hand->service)) {
+		(void)snprintf(why->text, sizeof why->text,
+			BLX__TEXT_NO_SUITABLE_NODES
+			": it must run on %.63s, which is no node of this cluster; correct that "
+			"name, or let the host join",
+			tie->nodes[0]);
+		return;
+	}
 	for (size_t i = tie->count; i-- > 0;) {
 		if (!explain_node(plan, tie->nodes[i], text)) {
 			return;
