@@ -132,6 +132,22 @@ Test(outcomes, a_start_during_the_back_off_tries_now_and_tells_of_that_try, .ini
 	cr_assert_eq(starts, 1);
 }
 
+static void crash_soon(void)
+{
+	rig_sleep(1000);
+	cr_assert_eq(starts, 1);
+	memset(runs, 0, sizeof runs);
+}
+
+Test(outcomes, a_try_that_ends_at_once_has_failed, .init = begin, .fini = rig_end)
+{
+	fail_six_times();
+	meanwhile = crash_soon;
+	waiting.timeout_ms = LONG_MS;
+	cr_assert_eq(blx_service_start(client, "web", &waiting, &error), BLX_EFAILED);
+	cr_assert_null(strstr(error.message, "no disk"), "%s", error.message);
+}
+
 /* The record says Failed until the host's own try has lasted for 30 s. */
 Test(outcomes, a_start_does_not_interrupt_the_try_of_the_host, .init = begin, .fini = rig_end)
 {

@@ -4,7 +4,6 @@
 
 #include "core/base/assert.h"
 #include "core/base/time.h"
-#include "store/record/service/retry.h"
 #include "workload/host/decide/data_steps.h"
 #include "workload/host/decide/stay_host.h"
 
@@ -456,8 +455,7 @@ static void note_retry(struct blx__lifecycle *state, const struct blx__poll *pol
 	const struct blx__agent_wish *wish = poll->wish;
 	const blx_unit_status *status = poll->view->status;
 
-	if (blx__poll_is_restart_due(poll) &&
-		wish->restart_digest == blx__retry_digest(wish->restart) &&
+	if (blx__poll_is_retry(poll) && blx__poll_is_restart_due(poll) &&
 		blx__agent_wish_is_to_run(wish) && !blx__poll_is_calling(poll) && status != NULL &&
 		blx__unit_is_up(status)) {
 		state->restarted = wish->restart;

@@ -185,7 +185,7 @@ void blx__poll_effects(
 		break;
 	case BLX__DO_REPORT_CHECK:
 		report(effects, BLX_SERVICE_FAILED, BLX_REASON_CHECK_FAILED, poll->view->unready);
-		effects->is_failure = true;
+		count_failure(poll, effects);
 		break;
 	case BLX__DO_REPORT_LEFT:
 		effects->has_left = true;

@@ -3,6 +3,7 @@
 #ifndef BLX_HOST_DECIDE_LIFECYCLE_POLL_H
 #define BLX_HOST_DECIDE_LIFECYCLE_POLL_H
 
+#include "store/record/service/retry.h"
 #include "workload/host/decide/lifecycle.h"
 
 /* All pointers are borrowed. */
@@ -39,6 +40,15 @@ static inline bool blx__poll_is_restart_due(const struct blx__poll *poll)
 {
 	return poll->wish->restart > poll->wish->restarted &&
 	       poll->wish->restart > poll->state->restarted;
+}
+
+/* The record's open restart is a retry (service/retry.h). */
+static inline bool blx__poll_is_retry(const struct blx__poll *poll)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+
+	return wish->restart > wish->restarted &&
+	       wish->restart_digest == blx__retry_digest(wish->restart);
 }
 
 /* A unit that the host refuses has not run for the service, whatever its status says. */

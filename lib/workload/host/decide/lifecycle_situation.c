@@ -13,6 +13,9 @@
 
 #define GATE_NS   (5 * BLX__NS_PER_S)
 
+/* An operator waits for a retry, so a run of this length is proof enough. */
+#define RETRY_PROOF_NS (2 * BLX__NS_PER_S)
+
 /* systemd cancels and refuses starts before the watch of its shutdown tells why. The report of such
  * a failure waits this long, which is no longer than the pause before the next start. */
 #define DOUBT_NS BLX__NS_PER_S
@@ -33,6 +36,10 @@ static bool is_proven(const struct blx__poll *poll)
 {
 	const struct blx__lifecycle *state = poll->state;
 
+	if (blx__poll_is_retry(poll) && poll->now_ns - state->up_ns >= RETRY_PROOF_NS &&
+		!state->crashed) {
+		return true;
+	}
 	return poll->view->health != BLX__CHECK_PENDING &&
 	       ((state->was_refused && !state->crashed) ||
 		       poll->now_ns - state->up_ns >= blx__agent_proof_ns(poll->wish));
@@ -46,12 +53,14 @@ static bool is_certain(const struct blx__poll *poll)
 	       poll->now_ns - poll->state->failed_ns >= DOUBT_NS;
 }
 
-/* A record that awaits the program says that the service is ready, despite the restart. */
+/* A record that awaits the program says that the service is ready, despite the restart. A retry
+ * replaces no process. */
 static bool is_noted(const struct blx__poll *poll)
 {
 	int64_t digest = poll->view->restart_digest;
 
 	return !blx__poll_is_restart_due(poll) || digest == 0 ||
+	       (blx__poll_is_retry(poll) && poll->wish->seen == BLX_SERVICE_FAILED) ||
 	       (digest == poll->wish->restart_digest && !poll->wish->said_awaits_program);
 }
 
@@ -374,7 +383,9 @@ static enum blx__recorded recorded_of(const struct blx__poll *poll)
 	bool is_to_run = blx__agent_wish_is_to_run(wish);
 	bool has_ended = wish->seen == BLX_SERVICE_STOPPED || wish->seen == BLX_SERVICE_FAILED;
 
-	if (is_to_run && wish->job_state == BLX__JOB_NONE && wish->restart > wish->restarted) {
+	/* A retry needs proof, like the host's own try. */
+	if (is_to_run && wish->job_state == BLX__JOB_NONE && wish->restart > wish->restarted &&
+		!(blx__poll_is_retry(poll) && wish->seen == BLX_SERVICE_FAILED)) {
 		return BLX__RECORDED_RESTARTING;
 	}
 	/* A record that no lease has confirmed may be from long ago. */
