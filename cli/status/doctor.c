@@ -105,5 +105,6 @@ VERB(status, VERB_MEMBER)
 	print_findings(json_object_get(overview, "findings"), SHOWN_MAX, false);
 	print_totals(overview);
 	board_print_rows(stdout, members);
+	status_print_stalls(ctx, overview);
 	return EXIT_OK;
 }
