@@ -68,17 +68,6 @@ uint64_t blx__io_recorded_file(const struct blx__io *io)
 		       : 0;
 }
 
-char *blx__group_snapshot_path(const struct blx__group *group)
-{
-	const struct blx__io_snapshot *snapshot = &group->io->snapshot;
-	struct blx__manifest manifest;
-
-	return snapshot->index != 0 && blx__manifest_decode(snapshot->manifest,
-					       snapshot->manifest_len, &manifest, NULL) == 0
-		       ? blx__io_snapshot_file(group->io, manifest.name)
-		       : NULL;
-}
-
 uint64_t blx__io_recorded_size(const struct blx__io *io)
 {
 	struct blx__manifest manifest;
