@@ -244,7 +244,8 @@ class Drbd(Database):
 
     def wait_for_copies(self):
         def are_current():
-            if "ds:UpToDate/UpToDate" not in self.rig.n1.run("cat /proc/drbd"):
+            # After a boot, the agent answers before the module is loaded.
+            if "ds:UpToDate/UpToDate" not in self.rig.n1.run("test ! -e /proc/drbd || cat /proc/drbd"):
                 return False
             current = self.rig.query("svc show postgres").get("data_nodes", [])
             return all(host.name in current for host in self.rig.hosts)
