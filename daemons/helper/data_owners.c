@@ -60,26 +60,51 @@ static bool file_has_number(const struct search *search, const char *path)
 	return text_has_number(search, text) || text_has_number(search, script);
 }
 
-/* Finds the files of the unit and of its template, with their drop-ins: systemd.unit(5). */
-static int find_unit_files(const struct data *data, glob_t *ret_files)
+/* Searches the file of that unit in one directory, and its drop-ins. */
+static bool dir_has_number(const struct search *search, const char *dir, const char *unit)
+{
+	char path[PATH_MAX];
+	glob_t files = {.gl_pathc = 0};
+	bool has;
+
+	(void)snprintf(path, sizeof path, "%s/%s", dir, unit);
+	has = file_has_number(search, path);
+	(void)snprintf(path, sizeof path, "%s/%s.d/*.conf", dir, unit);
+	if (glob(path, GLOB_NOESCAPE | GLOB_NOSORT, NULL, &files) == 0) {
+		for (size_t i = 0; !has && i < files.gl_pathc; i++) {
+			has = file_has_number(search, files.gl_pathv[i]);
+		}
+	}
+	globfree(&files);
+	return has;
+}
+
+/* Searches the files of the unit and of its template: systemd.unit(5). */
+static bool files_have_number(const struct search *search, const struct data *data)
 {
 	const char *unit = request_text(data->request, "unit");
 	const char *at = strchr(unit, '@');
 	const char *type = strrchr(unit, '.');
-	char pattern[PATH_MAX];
+	char own[PATH_MAX / 2];
+	const char *const dirs[] = {own, "/run/systemd/transient", "/run/systemd/system",
+		"/run/systemd/generator", "/usr/local/lib/systemd/system",
+		"/usr/lib/systemd/system", "/lib/systemd/system"};
+	size_t count = strcmp(data->etc, "/etc") == 0 ? sizeof dirs / sizeof dirs[0] : 1;
+	char generic[NAME_MAX + 1];
+	bool has = false;
 
-	(void)snprintf(pattern, sizeof pattern, "{%s/systemd/system%s}/{%s,%.*s%s}{,.d/*.conf}",
-		data->etc,
-		strcmp(data->etc, "/etc") == 0 ? ",/run/systemd/{transient,system,generator},"
-						 "{/usr/local,/usr,}/lib/systemd/system"
-					       : "",
-		unit, (int)((at != NULL ? at + 1 : type) - unit), unit, type);
-	return glob(pattern, GLOB_BRACE | GLOB_NOESCAPE | GLOB_NOSORT, NULL, ret_files);
+	(void)snprintf(own, sizeof own, "%s/systemd/system", data->etc);
+	(void)snprintf(generic, sizeof generic, "%.*s%s",
+		(int)((at != NULL ? at + 1 : type) - unit), unit, type);
+	for (size_t i = 0; !has && i < count; i++) {
+		has = dir_has_number(search, dirs[i], unit) ||
+		      (at != NULL && dir_has_number(search, dirs[i], generic));
+	}
+	return has;
 }
 
 static bool unit_has_number(const struct data *data)
 {
-	glob_t files = {.gl_pathc = 0};
 	struct search search;
 	bool has = false;
 
@@ -87,12 +112,7 @@ static bool unit_has_number(const struct data *data)
 		return false;
 	}
 	if (regcomp(&search.fixed_number, FIXED_NUMBER, REG_EXTENDED | REG_NOSUB) == 0) {
-		size_t count = find_unit_files(data, &files) == 0 ? files.gl_pathc : 0;
-
-		for (size_t i = 0; !has && i < count; i++) {
-			has = file_has_number(&search, files.gl_pathv[i]);
-		}
-		globfree(&files);
+		has = files_have_number(&search, data);
 		regfree(&search.fixed_number);
 	}
 	regfree(&search.command_line);

@@ -16,7 +16,12 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
+
+#ifndef RENAME_EXCHANGE
+#define RENAME_EXCHANGE 2
+#endif
 
 #define FILES_DIR  "files"
 #define DRAFTS_DIR ".drafts" /* no unit or manager has such a name */
@@ -273,9 +278,15 @@ int blx__files_dir_draft(const struct blx__files_dir *dir, const struct blx__del
 
 /* ---- in place ------------------------------------------------------------------- */
 
+/* musl has no renameat2(). */
+static long exchange(const char *a, const char *b)
+{
+	return syscall(SYS_renameat2, AT_FDCWD, a, AT_FDCWD, b, RENAME_EXCHANGE);
+}
+
 int blx__files_dir_swap(const struct blx__files_dir *dir, blx_error *error)
 {
-	return renameat2(AT_FDCWD, dir->draft, AT_FDCWD, dir->path, RENAME_EXCHANGE) == 0 ||
+	return exchange(dir->draft, dir->path) == 0 ||
 			       (errno == ENOENT && rename(dir->draft, dir->path) == 0)
 		       ? 0
 		       : fail_write(dir->path, errno, error);
