@@ -56,10 +56,26 @@ static enum event events_count(void)
 const struct blx__transition *__real_blx__transition_of(const struct blx__situation *situation);
 const struct blx__transition *__wrap_blx__transition_of(const struct blx__situation *situation);
 
+/* A scan of the table at each poll would take much of the search's time. */
+static const struct blx__transition *row_of(const struct blx__situation *situation)
+{
+	static const struct blx__transition
+		*rows[BLX__GOAL_COUNT][BLX__PERMISSION_COUNT][BLX__UNIT_PHASE_COUNT]
+		     [BLX__UNREPORTED_COUNT][BLX__RECORDED_COUNT];
+	const struct blx__transition **row =
+		&rows[situation->goal][situation->permission][situation->phase][situation->failure]
+		     [situation->recorded];
+
+	if (*row == NULL) {
+		*row = __real_blx__transition_of(situation);
+	}
+	return *row;
+}
+
 const struct blx__transition *__wrap_blx__transition_of(const struct blx__situation *situation)
 {
 	static struct blx__transition wrong;
-	const struct blx__transition *row = __real_blx__transition_of(situation);
+	const struct blx__transition *row = row_of(situation);
 
 	if (planted == NULL || situation->phase != planted->phase ||
 		row->action != planted->action) {
