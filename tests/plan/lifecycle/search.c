@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tries all short sequences of events on each kind of service, from a stopped and from a running
- *one. Each event is followed by each number of steps up to GAP, so the next one meets every phase.
- *After each sequence the faults end, and the service must reach what the cluster wants.
+ * one. Each event is followed by each number of steps up to GAP, so the next one meets every phase.
+ * After each sequence the faults end, and the service must reach what the cluster wants.
  *
  *	plan-lifecycle EVENTS GAP [FAULT]
  *
@@ -35,6 +35,12 @@ static const struct fault {
 		"old program"},
 	{"no-check", BLX__UNIT_IS_FOUND, BLX__DO_BIND, BLX__DO_START, "data check"},
 	{"no-binding", BLX__UNIT_IS_FOUND, BLX__DO_BIND, BLX__DO_STOP, "may run"},
+};
+
+/* Sequences that have failed. Even a shorter search tries them, with all gaps. */
+#define REGRESSION_EVENTS 4
+static const enum event regressions[][REGRESSION_EVENTS] = {
+	{EVENT_UPGRADE, EVENT_LEASE, EVENT_LEASE, EVENT_STOP},
 };
 
 static const struct fault *planted;
@@ -123,13 +129,14 @@ static bool is_sound(const struct world *world, unsigned count)
 	return end.violation == NULL;
 }
 
+/* only: the event for each position; NULL: all events. */
 /* NOLINTNEXTLINE(misc-no-recursion): at most EVENTS_MAX deep */
-static bool search(const struct world *from, unsigned count, unsigned depth)
+static bool search(const struct world *from, const enum event *only, unsigned count, unsigned depth)
 {
 	for (enum event event = 0; event < events_count(); event++) {
 		struct world world = *from;
 
-		if (!world_apply(&world, event)) {
+		if ((only != NULL && event != only[count]) || !world_apply(&world, event)) {
 			continue;
 		}
 		path[count].event = event;
@@ -138,7 +145,7 @@ static bool search(const struct world *from, unsigned count, unsigned depth)
 			return false;
 		}
 		for (; count + 1 < depth && path[count].gap <= gap_max; path[count].gap++) {
-			if (!search(&world, count + 1, depth)) {
+			if (!search(&world, only, count + 1, depth)) {
 				return false;
 			}
 			world_tick(&world, TICK_NS);
@@ -158,12 +165,18 @@ static bool search_kind(enum kind kind)
 	(void)world_apply(&running, EVENT_START);
 	world_settle(&running);
 	for (unsigned depth = 1; depth <= events_max; depth++) {
-		if (!search(&running, 0, depth)) {
+		if (!search(&running, NULL, 0, depth)) {
 			printf("from a running service\n");
 			return false;
 		}
-		if (!search(&stopped, 0, depth)) {
+		if (!search(&stopped, NULL, 0, depth)) {
 			printf("from a stopped service\n");
+			return false;
+		}
+	}
+	for (size_t i = 0; i < sizeof regressions / sizeof regressions[0]; i++) {
+		if (!search(&running, regressions[i], 0, REGRESSION_EVENTS)) {
+			printf("from a running service\n");
 			return false;
 		}
 	}

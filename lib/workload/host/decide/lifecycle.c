@@ -280,7 +280,8 @@ static void on_report_done(struct blx__lifecycle *state, const struct blx__lifec
 
 /* ---- a poll ---------------------------------------------------------------------- */
 
-/* A lost lease is no failure of the unit, however the unit has ended. */
+/* A lost lease is no failure of the unit, however the unit has ended. It does not explain an end
+ * that an upgrade has caused before, and the next start must still wait for that upgrade. */
 static void note_end(struct blx__lifecycle *state, const struct blx__lifecycle_event *event)
 {
 	const struct blx__agent_view *view = event->view;
@@ -290,7 +291,8 @@ static void note_end(struct blx__lifecycle *state, const struct blx__lifecycle_e
 		state->ran = false;
 		state->set_up = 0;
 	}
-	if (state->ran && !event->wish->shared && !view->is_unbound && !was_up(state)) {
+	if (state->ran && !event->wish->shared && !view->is_unbound && !was_up(state) &&
+		state->end != BLX__END_UPGRADE) {
 		if (may_be_fenced || (view->lease != BLX__HOST_LEASE_VALID &&
 					     view->lease != BLX__HOST_LEASE_AWAITED)) {
 			state->end = BLX__END_LEASE_LOST;
