@@ -40,6 +40,8 @@ static const struct fault {
 /* Sequences that have failed. Even a shorter search tries them, with all gaps. */
 #define REGRESSION_EVENTS 4
 static const enum event regressions[][REGRESSION_EVENTS] = {
+	{EVENT_RESTART, EVENT_UPGRADE, EVENT_BUS, EVENT_PROGRAM},
+	{EVENT_RESTART, EVENT_BUS, EVENT_PROGRAM, EVENT_CRASH},
 	{EVENT_UPGRADE, EVENT_LEASE, EVENT_LEASE, EVENT_STOP},
 };
 

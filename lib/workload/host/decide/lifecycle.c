@@ -532,7 +532,9 @@ static void on_poll(struct blx__lifecycle *state, const struct blx__lifecycle_ev
 	effects->row = row;
 	blx__poll_effects(&poll,
 		(row->conditions & ~poll.conditions) == 0 ? row->action : BLX__DO_WAIT, effects);
-	if ((row->conditions & ~poll.conditions) == UINT32_C(1) << BLX__IF_NOTED) {
+	/* A note is written once. A second one would erase the proof of a call that was sent. */
+	if ((row->conditions & ~poll.conditions) == UINT32_C(1) << BLX__IF_NOTED &&
+		view->restart_digest != poll.wish->restart_digest) {
 		INVARIANT(poll.status != NULL); /* no such row covers an unknown phase */
 		effects->restart_digest = view->restart_digest;
 		effects->restart_pid = run_id_of(&poll);

@@ -53,15 +53,19 @@ static bool is_certain(const struct blx__poll *poll)
 	       poll->now_ns - poll->state->failed_ns >= DOUBT_NS;
 }
 
-/* A record that awaits the program says that the service is ready, despite the restart. A retry
- * replaces no process. */
+/* A record that awaits the program says that the service is ready, despite its open restart. That
+ * would hide any restart, also one after the requested one. A retry replaces no process. */
 static bool is_noted(const struct blx__poll *poll)
 {
+	const struct blx__agent_wish *wish = poll->wish;
 	int64_t digest = poll->view->restart_digest;
 
-	return !blx__poll_is_restart_due(poll) || digest == 0 ||
-	       (blx__poll_is_retry(poll) && poll->wish->seen == BLX_SERVICE_FAILED) ||
-	       (digest == poll->wish->restart_digest && !poll->wish->said_awaits_program);
+	if (wish->restart <= wish->restarted || digest == 0 ||
+		(blx__poll_is_retry(poll) && wish->seen == BLX_SERVICE_FAILED)) {
+		return true;
+	}
+	return !wish->said_awaits_program &&
+	       (digest == wish->restart_digest || !blx__poll_is_restart_due(poll));
 }
 
 static bool is_upgraded(const struct blx__poll *poll)

@@ -182,10 +182,10 @@ const struct blx__transition blx__transitions[] = {
 		DO(REPORT_CHECK), 0},
 	/* The leader has not moved the service. */
 	{G(RUN), ALLOWED, P(UNHEALTHY), F(NONE), ANY,
-		DO(RESTART), IF(MAY_START) | IF(DELIVERED)},
+		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(NOTED)},
 	/* The package's own start has found the unit running, and has done nothing. */
 	{G(RUN), ALLOWED, P(OUTDATED), F(NONE), ANY,
-		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(EXTENDED)},
+		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(NOTED) | IF(EXTENDED)},
 	/* These phases are not defined in maintenance. */
 	{G(MAINTAIN), ALLOWED, P(FAILING) | P(UNHEALTHY) | P(OUTDATED), F(NONE), ANY,
 		DO(IMPOSSIBLE), 0},

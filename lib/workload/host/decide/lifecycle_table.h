@@ -114,9 +114,9 @@ enum blx__condition {
 			    * have stopped or exceeded their timeouts */
 	BLX__IF_EXTENDED,  /* the stop timeout was not raised since the start, or the host has tried
 			    * to give systemd the new one */
-	BLX__IF_NOTED,     /* no restart is due, or the record has the process that it
-			    * replaces. The host writes that first, so that a restarted
-			    * member does not repeat the restart */
+	BLX__IF_NOTED,     /* no restart is requested, or the record shows it: it awaits no
+			    * program, and has the process that is to be replaced. The host writes
+			    * that first, so that a restarted member does not repeat the restart */
 	BLX__IF_SETTLED,   /* the status has not changed for 0.3 s */
 	BLX__IF_CERTAIN,   /* a shutdown of the host cannot be the cause of the failed start */
 	BLX__IF_PROVEN,    /* the unit is up for as long as its last back-off, at most 30 s */
