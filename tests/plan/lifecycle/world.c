@@ -159,8 +159,10 @@ static void deliver_start(struct world *world)
 	world->unit.restarts = 0;
 	if (!has_process(world)) {
 		spawn(world);
-	} else if (call->verb == BLX_UNIT_RESTART || world->unit.state == UNIT_STOPPING) {
+	} else if (call->verb == BLX_UNIT_RESTART) {
 		begin_stop(world, true);
+	} else if (world->unit.state == UNIT_STOPPING) { /* a stop by hand remains one */
+		world->unit.starts_again = true;
 	}
 }
 
