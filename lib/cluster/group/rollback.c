@@ -155,8 +155,7 @@ static void report(struct blx__group *group, uint64_t index, const char *source)
 			? "acknowledged writes are lost, and their revisions will be used again: "
 			  "put the newer directory back, or run \"blixard recover\""
 			: "it waits for a leader that has the entry; if all voters run and none "
-			  "has "
-			  "it, restart all members to accept the loss");
+			  "has it, restart all members to accept the loss");
 }
 
 bool blx__rollback_check(

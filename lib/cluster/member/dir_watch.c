@@ -110,7 +110,7 @@ static void on_saved(struct blx__work *work)
 	}
 }
 
-/* A sole voter runs on, and saves again if it has finished writes that were under way. */
+/* A sole voter keeps running, and saves again after writes that were in flight. */
 static void save(struct dir_watch *watch)
 {
 	uint64_t indices = 0;
