@@ -11,5 +11,6 @@ when host b is cut off
 when 3 s pass
 when the record of db says shared true
 when the node record of b says evicted true
+then the fence has the word undrain within 2 s
 then db is Unknown for 60 s
 then db is Running within 30 s

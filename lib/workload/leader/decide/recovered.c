@@ -14,9 +14,15 @@ static void describe_wait(const struct blx__scene *scene, char ret_text[BLX__DET
 {
 	const struct blx__scene_node *node = scene->recovery.awaited;
 
-	if (node == NULL || node->evicted) {
+	if (node == NULL) {
 		(void)snprintf(ret_text, BLX__DETAIL_MAX,
 			BLX__RESTORE_FENCE_TEXT "; " BLX__RECOVER_FENCE_TEXT);
+	} else if (node->evicted) {
+		(void)snprintf(ret_text, BLX__DETAIL_MAX,
+			BLX__RESTORE_FENCE_TEXT
+			"; services wait for the old lease of %s, which is given up; "
+			"if that host runs: blixard node undrain %s",
+			node->name, node->name);
 	} else if (node->gone) {
 		(void)snprintf(ret_text, BLX__DETAIL_MAX,
 			BLX__RESTORE_FENCE_TEXT
