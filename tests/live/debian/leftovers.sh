@@ -33,6 +33,7 @@ made_once=(
 	'cgroup .*\.mount$'
 	'file /run/(systemd/transient|blixard-data)$'
 	'file /run/blixard-agentd/([a-z-]+|(fence|once|repeated)/system|fence/system/\.guard.*)$'
+	'file (/run/blixard-agentd/files/\.drafts|/var/lib/blixard-programs)$' # the folders, not what is in them
 	'record /:(capacity|units)/n.$'
 	'file .*/boot-ended$'
 	'file /var/lib/blixard-stamps(/\w+)?$' # one for each service with data
@@ -61,6 +62,7 @@ nothing_beside_site() {
 		'file /run/systemd/system/(nginx|redis-server)\.service\.d(/zz-blixard-inputs-\w+\.conf)?$' \
 		'file /run/blixard-agentd/fence/system/(redis-server|backup|tick|tock)\.service$' \
 		'record /:(services|placement|deployments|jobs)/((app|web)(\.[1-3])?|db|backup|tick|tock)$' \
+		'file /var/lib/blixard/data/unit-sources$' \
 		'record /:(secrets|files|inputs)/' || return
 	# A deployment keeps 10 versions, and the contents of its file and its secret for each. web has one.
 	! grep /:inputs/ "$dir/inventory.now" | at_most 21 . | grep . >&2
