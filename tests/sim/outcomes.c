@@ -7,6 +7,7 @@
 #include "core/base/format.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/service/outcome.h"
+#include "store/record/service/retry.h"
 #include "systemd.h"
 
 /* Only a request that has left the list may lose its result. */
@@ -61,7 +62,8 @@ void sim_outcomes_see(struct sim_outcomes *outcomes, struct sim_cluster *cluster
 	}
 	if (blx__requests_open(&after->requests, BLX_SERVICE_RUNNING) == 0) {
 		*restart_ns = 0;
-	} else if (after->restart > before->restart) {
+	} else if (after->restart > before->restart &&
+		   after->restart_digest != blx__retry_digest(after->restart)) {
 		*restart_ns = cluster->world->now_ns;
 	}
 }
