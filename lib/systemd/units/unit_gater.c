@@ -48,13 +48,20 @@ static bool has_timeout(const struct blx__unit_gater *gater, uint64_t loaded_us)
 							      gater->manager, gater->unit));
 }
 
+/* A gater ends with its member, and the next one finds the files right. So only the properties can
+ * show it that a reload is still due. */
 static bool has_settings(const struct blx__unit_gater *gater, const struct blx__unit_facts *facts)
 {
+	const struct blx__unit_bus *bus = gater->manager->owner;
+	bool has_program =
+		facts->walled ||
+		facts->loaded.gate_sum == blx__unit_gate_sum(bus->gate_command, bus->run_dir);
 	/* No property shows the Restart= that comes back when a job's unit becomes a service's. */
 	bool has_restart = gater->form.once ? !facts->restarts_itself
 					    : !(gater->has_changed && facts->loaded.needs_reload);
 
-	return has_restart && !facts->leaves && has_timeout(gater, facts->loaded.stop_us);
+	return has_program && has_restart && !facts->leaves &&
+	       has_timeout(gater, facts->loaded.stop_us);
 }
 
 /* Otherwise systemd has read the files as they are, and a later drop-in overrides them.

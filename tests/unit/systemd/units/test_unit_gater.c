@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a gate needs for each state that systemd may report, with real files and no manager. */
+#include "core/base/mem.h"
 #include "core/os/uv_env.h"
 #include "support/scratch.h"
 #include "support/test.h"
@@ -8,7 +9,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define GUARD "/usr/bin/blixard"
+#define GUARD "/nonexistent/blixard" /* so it has no blixard-gate beside it */
 
 static char dir[SCRATCH_SIZE];
 static char unit_dir[SCRATCH_SIZE + 16];
@@ -126,6 +127,25 @@ Test(unit_gater, a_right_gate_costs_no_write_and_no_reload, .init = begin, .fini
 	gater_begin(900);
 	cr_assert_eq(settle(), BLX__GATER_RELOADS);
 	cr_assert_not(gater.is_pending, "only the timeout is old");
+}
+
+/* An upgrade restarts blixard-agentd, which rewrites the file, and then the member. */
+Test(unit_gater, a_reload_for_another_gate_program_outlasts_the_member, .init = begin, .fini = end)
+{
+	struct blx__unit_bus *bus = gater.manager->owner;
+
+	load_gate();
+	cr_assert_eq(settle(), BLX__GATER_DONE);
+	blx__free(bus->gate_command);
+	bus->gate_command = blx__strjoin(GUARD, "-gate", "");
+	facts.loaded.needs_reload = true;
+	for (int restarts = 0; restarts < 2; restarts++) {
+		gater_begin(700);
+		cr_assert_eq(settle(), BLX__GATER_RELOADS, "after %d restarts", restarts);
+		cr_assert_not(gater.is_pending, "the old program is a gate, too");
+	}
+	facts.loaded.gate_sum = blx__unit_gate_sum(bus->gate_command, dir);
+	cr_assert_eq(settle(), BLX__GATER_DONE);
 }
 
 Test(unit_gater, restart_is_off_only_while_the_unit_is_a_job, .init = begin, .fini = end)
