@@ -54,27 +54,6 @@ void blx__io_snapshot_finish(struct blx__io_snapshot *snapshot)
 	*snapshot = (struct blx__io_snapshot){0};
 }
 
-char *blx__io_snapshot_file(const struct blx__io *io, const char *name)
-{
-	BLX__CLEANUP_FREE char *dir = blx__group_snapshots(io->group);
-
-	if (dir == NULL || name == NULL) {
-		return NULL;
-	}
-	return blx__strjoin(dir, "/", name);
-}
-
-char *blx__group_snapshot_path(const struct blx__group *group)
-{
-	const struct blx__io_snapshot *snapshot = &group->io->snapshot;
-	struct blx__manifest manifest;
-
-	return snapshot->index != 0 && blx__manifest_decode(snapshot->manifest,
-					       snapshot->manifest_len, &manifest, NULL) == 0
-		       ? blx__io_snapshot_file(group->io, manifest.name)
-		       : NULL;
-}
-
 static void put_free(struct put *put)
 {
 	blx__free(put->rows);

@@ -3,6 +3,7 @@
 #include "cluster/group/impl.h"
 #include "cluster/group/io/io_impl.h"
 #include "cluster/snapshot/dir.h"
+#include "core/base/mem.h"
 
 /* Returns whether a log that ends with this entry lacks entries that this member once had. */
 static bool is_below_floors(const struct blx__group *group, uint64_t term, uint64_t index)
@@ -58,27 +59,49 @@ uint64_t blx__io_snapshot_index(const struct blx__io *io)
 /* Returns the index in the name of the newest durable snapshot's file. It is that of the last
  * entry applied by the machine. The snapshot's own index may be higher, because raft has
  * entries of its own. */
+/* Returns false if the log continues from no snapshot. */
+static bool decode_recorded(const struct blx__io *io, struct blx__manifest *ret_manifest)
+{
+	const struct blx__io_snapshot *snapshot = &io->snapshot;
+
+	return snapshot->index != 0 && blx__manifest_decode(snapshot->manifest,
+					       snapshot->manifest_len, ret_manifest, NULL) == 0;
+}
+
 uint64_t blx__io_recorded_file(const struct blx__io *io)
 {
 	struct blx__manifest manifest;
 
-	return io->snapshot.index != 0 && blx__manifest_decode(io->snapshot.manifest,
-						  io->snapshot.manifest_len, &manifest, NULL) == 0
-		       ? manifest.index
-		       : 0;
+	return decode_recorded(io, &manifest) ? manifest.index : 0;
 }
 
 uint64_t blx__io_recorded_size(const struct blx__io *io)
 {
 	struct blx__manifest manifest;
 
-	return io->snapshot.index != 0 && blx__manifest_decode(io->snapshot.manifest,
-						  io->snapshot.manifest_len, &manifest, NULL) == 0
-		       ? manifest.size
-		       : 0;
+	return decode_recorded(io, &manifest) ? manifest.size : 0;
 }
 
 char *blx__group_snapshots(const struct blx__group *group)
 {
 	return blx__snapshot_dir_path(group->info.data_dir, group->info.number);
+}
+
+char *blx__io_snapshot_file(const struct blx__io *io, const char *name)
+{
+	BLX__CLEANUP_FREE char *dir = blx__group_snapshots(io->group);
+
+	if (dir == NULL || name == NULL) {
+		return NULL;
+	}
+	return blx__strjoin(dir, "/", name);
+}
+
+char *blx__group_snapshot_path(const struct blx__group *group)
+{
+	struct blx__manifest manifest;
+
+	return decode_recorded(group->io, &manifest)
+		       ? blx__io_snapshot_file(group->io, manifest.name)
+		       : NULL;
 }
