@@ -115,6 +115,11 @@ void blx__fiber_yield(void)
 	}
 }
 
+bool blx__fiber_is_running(void)
+{
+	return running != NULL;
+}
+
 #else
 
 struct blx__fiber *blx__fiber_create(void)
@@ -136,6 +141,11 @@ bool blx__fiber_run(
 
 void blx__fiber_yield(void)
 {
+}
+
+bool blx__fiber_is_running(void)
+{
+	return false;
 }
 
 #endif

@@ -28,4 +28,7 @@ bool blx__fiber_run(
  * meanwhile, so the caller must hold no lock. The function may continue on another thread. */
 void blx__fiber_yield(void);
 
+/* ANY THREAD. Returns whether the calling function runs in slices. */
+bool blx__fiber_is_running(void);
+
 #endif

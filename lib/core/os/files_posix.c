@@ -5,6 +5,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/os/fd.h"
+#include "core/os/fiber.h"
 #include "core/os/unlink.h"
 
 #include <dirent.h>
@@ -17,6 +18,9 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
+
+/* What a function that runs in slices allocates at a time. */
+#define ALLOCATE_STEP (UINT64_C(256) << 10)
 
 /* Maximum size of one transfer. Linux would cut one of 2 GiB or more short. */
 #define TRANSFER_MAX ((size_t)1 << 30)
@@ -247,11 +251,11 @@ static int write_zeros(struct blx__file *file, uint64_t from, uint64_t to, blx_e
 	return rv;
 }
 
-static int posix_allocate(struct blx__file *file, uint64_t size, blx_error *error)
+static int allocate_range(struct blx__file *file, uint64_t from, uint64_t to, blx_error *error)
 {
 	struct stat info;
 
-	while (fallocate(fd_of(file), 0, 0, (off_t)size) != 0) {
+	while (fallocate(fd_of(file), 0, (off_t)from, (off_t)(to - from)) != 0) {
 		if (errno == EINTR) {
 			continue;
 		}
@@ -261,9 +265,25 @@ static int posix_allocate(struct blx__file *file, uint64_t size, blx_error *erro
 		if (fstat(fd_of(file), &info) != 0) {
 			return fail(error, "allocate", file->path, errno);
 		}
-		return write_zeros(file, (uint64_t)info.st_size, size, error);
+		return write_zeros(file, (uint64_t)info.st_size, to, error);
 	}
 	return 0;
+}
+
+/* On tmpfs, and on a file system without fallocate(), the time grows with the size. */
+static int posix_allocate(struct blx__file *file, uint64_t size, blx_error *error)
+{
+	uint64_t from = 0;
+
+	for (; blx__fiber_is_running() && size - from > ALLOCATE_STEP; from += ALLOCATE_STEP) {
+		int rv = allocate_range(file, from, from + ALLOCATE_STEP, error);
+
+		if (rv != 0) {
+			return rv;
+		}
+		blx__fiber_yield();
+	}
+	return allocate_range(file, from, size, error);
 }
 
 static int posix_truncate(struct blx__file *file, uint64_t size, blx_error *error)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/os/files.h"
 
+#include "core/os/fiber.h"
 #include "support/scratch.h"
 #include "support/test.h"
 
@@ -206,6 +207,34 @@ Test(files, allocating_reserves_the_blocks_and_keeps_what_is_there, .init = begi
 	cr_assert_eq(files->ops->read(file, buf, 6, 0, &len, &error), 0);
 	cr_assert_eq(len, 2);
 	files->ops->close(file);
+}
+
+#define SLICED_BYTES ((4 << 20) + 1)
+
+static void allocate_sliced(void *file)
+{
+	(void)files->ops->allocate(file, SLICED_BYTES, &error);
+}
+
+Test(files, a_function_in_slices_allocates_little_in_each, .init = begin, .fini = end)
+{
+	struct blx__fiber *fiber = blx__fiber_create();
+	struct blx__file *file = made();
+	struct stat info = {0};
+	bool has_ended = false;
+
+	while (!has_ended) {
+		off_t before = info.st_size;
+
+		has_ended = blx__fiber_run(fiber, allocate_sliced, file, 0);
+		cr_assert_eq(stat(path, &info), 0);
+		cr_assert(fiber == NULL || info.st_size - before <= 256 << 10);
+	}
+	cr_assert_eq(error.code, 0, "%s", error.message);
+	cr_assert_eq(info.st_size, SLICED_BYTES);
+	cr_assert_geq((long long)info.st_blocks * 512, SLICED_BYTES);
+	files->ops->close(file);
+	blx__fiber_destroy(fiber);
 }
 
 Test(files, no_room_is_told_as_such, .init = begin, .fini = end)
