@@ -144,6 +144,9 @@ static void adjust(struct sim_plan *plan, void *data)
 		plan->members = plan->members > plan->near ? plan->members : plan->near + 1;
 		plan->faults &= ~(unsigned)SIM_FAULTS_OF_ONE;
 	}
+	if (wanted->shrunk != NULL) {
+		(void)sim_shrunk_parse(wanted->shrunk, plan);
+	}
 }
 
 static void total_add_vms(struct sim_vm_counters *total, const struct sim_vm_counters *run)
@@ -237,7 +240,6 @@ static void tell_failure(
 {
 	struct sim_plan small = *plan;
 	struct sim_outcome found = *outcome;
-	char text[512];
 
 	printf("seed %llu FAILED: %s\n", (unsigned long long)plan->seed, outcome->failure);
 	(void)fflush(stdout);
@@ -245,8 +247,13 @@ static void tell_failure(
 		return;
 	}
 	sim_shrink(&small, &found);
-	sim_plan_command(&small, text, sizeof text);
-	printf("  least: %s\n  repeat: %s\n", found.failure, text);
+	printf("  least: %s\n  repeat:", found.failure);
+	for (char **word = wanted->argv; *word != NULL; word++) {
+		printf(" %s", *word);
+	}
+	printf(" --trace --seed %" PRIu64 " --shrunk ", plan->seed);
+	sim_shrunk_print(&small);
+	printf("\n");
 	(void)fflush(stdout);
 }
 
@@ -283,6 +290,9 @@ static bool on_outcome(const struct sim_plan *plan, const struct sim_outcome *ou
 	if (wanted->found_by != NULL && strstr(outcome->failure, wanted->found_by) == NULL) {
 		printf("  which is not how it is found\n");
 		return true;
+	}
+	if (wanted->first == wanted->last) {
+		tell_failure(wanted, plan, outcome);
 	}
 	wanted->failures++;
 	return false;

@@ -252,6 +252,10 @@ if plain
     suite: ['sim', 'all'], timeout: 900)
 endif
 
+if plain
+  test('sim-repeat', find_program('repeat.sh'), args: blixard_sim, suite: ['sim', 'all'], timeout: 300)
+endif
+
 test('sim-vms-crowd', blixard_sim, args: ['--crowd', ['200', '60', '40'][part], '--seed', '1'],
   suite: 'sim', timeout: 300)
 

@@ -2,6 +2,7 @@
 #include "options.h"
 
 #include "mutate.h"
+#include "runner.h"
 
 #include <getopt.h>
 #include <inttypes.h>
@@ -105,6 +106,7 @@ static const char usage[] =
 	"                   story:NAME (with the story of that name)\n"
 	"  --found-by TEXT  only by a checker that says so\n"
 	"  --no-shrink      report failures as they are\n"
+	"  --shrunk SIZES   a failure as it was made smaller; from its line \"repeat:\"\n"
 	"  --failures N     stop after so many (1000)\n"
 	"  --unit-kinds FILE  check the model of systemd against that table\n"
 	"  --update         write what a story tells into its file\n";
@@ -154,6 +156,7 @@ enum option_id {
 	OPT_MUTATE,
 	OPT_FOUND_BY,
 	OPT_NO_SHRINK,
+	OPT_SHRUNK,
 	OPT_FAILURES,
 	OPT_UNIT_KINDS,
 	OPT_UPDATE
@@ -190,6 +193,7 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"no-data", no_argument, NULL, OPT_NO_DATA}, {"address", no_argument, NULL, OPT_ADDRESS},
 	{"scenario", required_argument, NULL, OPT_SCENARIO},
 	{"reach", no_argument, NULL, OPT_REACH}, {"no-shrink", no_argument, NULL, OPT_NO_SHRINK},
+	{"shrunk", required_argument, NULL, OPT_SHRUNK},
 	{"failures", required_argument, NULL, OPT_FAILURES},
 	{"update", no_argument, NULL, OPT_UPDATE}, {NULL, 0, NULL, 0}};
 
@@ -382,6 +386,9 @@ static bool parse_one(int id, const char *arg, struct wanted *wanted)
 	case OPT_SCENARIO:
 		wanted->has_scenario = true;
 		return sim_scenario_parse(arg, &wanted->scenario);
+	case OPT_SHRUNK:
+		wanted->shrunk = arg;
+		return sim_shrunk_parse(arg, &(struct sim_plan){0});
 	case OPT_FOUND_BY:
 		wanted->found_by = arg;
 		return true;
@@ -437,6 +444,7 @@ bool sim_options_parse(int argc, char **argv, struct wanted *wanted)
 {
 	int id;
 
+	wanted->argv = argv;
 	while ((id = getopt_long(argc, argv, "j:", options, NULL)) != -1) {
 		if (id == '?' || !parse_one(id, optarg, wanted)) {
 			(void)fprintf(stderr, "%s", usage);

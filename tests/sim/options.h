@@ -7,6 +7,7 @@
 
 /* What was asked for. 0: as the seed says. */
 struct wanted {
+	char **argv;
 	uint64_t first;
 	uint64_t last;
 	unsigned jobs;
@@ -50,6 +51,7 @@ struct wanted {
 	unsigned crowd;
 	bool expect_failure;
 	bool no_shrink;
+	const char *shrunk;
 	unsigned failures_max;
 	const char *seeds_file;
 	const char *story;

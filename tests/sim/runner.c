@@ -2,9 +2,9 @@
 #include "runner.h"
 
 #include "sim/world/memory.h"
-#include "mutate.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -255,48 +255,20 @@ void sim_shrink(struct sim_plan *plan, struct sim_outcome *outcome)
 	}
 }
 
-void sim_plan_command(const struct sim_plan *plan, char *ret_text, size_t size)
+void sim_shrunk_print(const struct sim_plan *plan)
 {
 	char faults[256];
-	char disk[48] = "";
-	char vms[32] = " --vms";
-	char site[32] = " --site";
 
 	sim_faults_format(plan->faults, faults, sizeof faults);
-	if (plan->crowd) {
-		(void)snprintf(vms, sizeof vms, " --crowd %u", plan->vms);
-	}
-	if (plan->scenario != SIM_SCENARIO_NONE) {
-		(void)snprintf(site, sizeof site, " --site --scenario %s",
-			sim_scenario_name(plan->scenario));
-	}
-	if (plan->disk_bytes != 0) {
-		(void)snprintf(disk, sizeof disk, " --disk-bytes %llu",
-			(unsigned long long)plan->disk_bytes);
-	}
-	(void)snprintf(ret_text, size,
-		"blixard-sim --seed %llu --faults %s --members %u --clients %u --keys %u "
-		"--value-max %u --chaos-ms %llu%s%s%s%s%s%s%s%s%s%s%s%s --trace",
-		(unsigned long long)plan->seed, faults, plan->members,
-		plan->clients > 0 ? plan->clients : 1, plan->keys, plan->value_max,
-		(unsigned long long)(plan->chaos_ns / SIM_MS), disk,
-		plan->apart_ns != 0 ? " --far" : "", plan->leases ? " --leases" : "",
-		plan->rules ? " --rules" : "", plan->lean ? " --lean" : "",
-		plan->restores ? " --restores" : "", plan->upkeep ? " --upkeep" : "",
-		plan->grow         ? " --grow"
-		: plan->autopilot  ? " --autopilot"
-		: plan->upgrade    ? " --upgrade"
-		: plan->near > 0   ? " --regions"
-		: plan->groups > 0 ? " --groups"
-				   : "",
-		plan->site       ? site
-		: plan->calendar ? " --services --calendar"
-		: plan->copies   ? " --services --copies"
-		: plan->checks   ? " --services --checks"
-		: plan->operators > 0 || (plan->near > 0 && plan->services) ? " --services"
-		: plan->vms > 0                                             ? vms
-									    : "",
-		plan->stay && !plan->site ? " --stay" : "",
-		sim_mutations.text != NULL ? " --mutate " : "",
-		sim_mutations.text != NULL ? sim_mutations.text : "");
+	printf("%u:%u:%u:%" PRIu64 ":%s", plan->clients, plan->keys, plan->value_max,
+		plan->chaos_ns, faults);
+}
+
+bool sim_shrunk_parse(const char *text, struct sim_plan *plan)
+{
+	int len = 0;
+
+	return sscanf(text, "%u:%u:%u:%" SCNu64 ":%n", &plan->clients, &plan->keys,
+		       &plan->value_max, &plan->chaos_ns, &len) == 4 &&
+	       len > 0 && sim_faults_parse(text + len, &plan->faults);
 }

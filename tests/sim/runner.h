@@ -27,7 +27,8 @@ void sim_runner_many(const struct sim_batch *batch);
 /* Makes a plan that fails smaller as long as it fails in the same way. */
 void sim_shrink(struct sim_plan *plan, struct sim_outcome *outcome);
 
-/* The command that repeats a plan. */
-void sim_plan_command(const struct sim_plan *plan, char *ret_text, size_t size);
+/* All that sim_shrink() can change in a plan, as the argument of --shrunk. */
+void sim_shrunk_print(const struct sim_plan *plan);
+bool sim_shrunk_parse(const char *text, struct sim_plan *plan);
 
 #endif
