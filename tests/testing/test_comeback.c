@@ -188,6 +188,20 @@ Test(comeback, a_node_gets_its_share_and_no_more)
 	end();
 }
 
+Test(comeback, another_service_takes_the_place_of_one_that_the_node_refuses)
+{
+	begin();
+	run_on("a", "n1", "{}");
+	run_on("b", "n1", "{}");
+	run_on("c", "n1", "{}");
+	run_on("d", "n1", "{}");
+	refused = "a";
+	moves(blx_host_fill, "n3", 1, "a Planned b Planned ");
+	moves(blx_host_fill, "n3", 0, "a Failed b Moved c Moved ");
+	cr_assert(counts[1] == 2 && counts[3] == 2);
+	end();
+}
+
 static void set_memory(const char *node, int memory)
 {
 	blx_record *record = NULL;

@@ -4,10 +4,12 @@
 #include "client/api/read.h"
 #include "client/kit/await.h"
 #include "client/kit/change.h"
+#include "client/kit/load.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "store/kv/json.h"
+#include "store/record/table/public.h"
 #include "workload/api/node_services.h"
 
 #include <blixard/service.h>
@@ -23,6 +25,7 @@ struct comeback {
 	bool is_drained;
 	bool has_undrained; /* so another drain is a later request */
 	json_t *moves;      /* owned */
+	json_t *handled;    /* owned; the moves that are over, by service. No plan has them again */
 };
 
 static int fail_memory(const struct comeback *comeback, blx_error *error)
@@ -63,7 +66,7 @@ static int plan_of(struct comeback *comeback, blx_place_model *model, const blx_
 		return BLX_ENOMEM;
 	}
 	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
-		if (entry.has_value) {
+		if (entry.has_value && json_object_get(comeback->handled, entry.name) == NULL) {
 			records[count++] = (struct blx__comeback_record){
 				entry.name, entry.value, entry.value_len};
 		}
@@ -122,17 +125,33 @@ static int plan(struct comeback *comeback, blx_error *error)
 	return rv;
 }
 
+/* Whether the target has refused that migration, which has therefore stopped nothing. */
+static bool is_refused(const struct comeback *comeback, const char *id)
+{
+	BLX__CLEANUP_FREE struct blx__migration *ended = blx__calloc(1, sizeof *ended);
+	bool is = false;
+
+	if (ended != NULL && blx__record_load_consistent(comeback->client, BLX_RECORD_MIGRATED, id,
+				     blx__left_ms(comeback->until_ns), ended, NULL, NULL) == 0) {
+		is = ended->error_reason == BLX_REASON_REFUSED;
+		blx__record_clear(BLX_RECORD_MIGRATION, ended);
+	}
+	return is;
+}
+
 /* A migration that is refused or rolled back concerns one service. Any other error ends the call.
  */
-static int make_move(struct comeback *comeback, json_t *move, blx_error *error)
+static int make_move(
+	struct comeback *comeback, json_t *move, bool *ret_is_refused, blx_error *error)
 {
 	const char *name = json_string_value(json_object_get(move, "service"));
 	blx_error why = BLX_ERROR_INIT;
+	char id[BLX_ID_SIZE] = "";
 	int rv;
 
 	comeback->opts.timeout_ms = blx__left_ms(comeback->until_ns);
-	rv = blx_service_migrate(
-		comeback->client, name, comeback->node, &comeback->opts, NULL, &why);
+	rv = blx_service_migrate(comeback->client, name, comeback->node, &comeback->opts, id, &why);
+	*ret_is_refused = rv == BLX_EMIGRATION && is_refused(comeback, id);
 	if (rv != 0 && rv != BLX_EMIGRATION && rv != BLX_ECONFLICT && rv != BLX_ENOENT &&
 		rv != BLX_EINVAL) {
 		blx__error_copy(error, &why);
@@ -153,6 +172,23 @@ static int share_outcome(
 				       move, "detail", json_object_get(earlier, "detail")) == 0
 		       ? 0
 		       : fail_memory(comeback, error);
+}
+
+/* Keeps the first count moves, and plans the others again. */
+static int plan_rest(struct comeback *comeback, size_t count, blx_error *error)
+{
+	while (json_array_size(comeback->moves) > count) {
+		(void)json_array_remove(comeback->moves, json_array_size(comeback->moves) - 1);
+	}
+	for (size_t i = json_object_size(comeback->handled); i < count; i++) {
+		json_t *move = json_array_get(comeback->moves, i);
+		const char *name = json_string_value(json_object_get(move, "service"));
+
+		if (json_object_set(comeback->handled, name, move) != 0) {
+			return fail_memory(comeback, error);
+		}
+	}
+	return plan(comeback, error);
 }
 
 static int await_departure(const struct blx__node_service *service, void *data, blx_error *error)
@@ -196,27 +232,34 @@ static int end_drain(struct comeback *comeback, bool *ret_has_written, blx_error
 
 	*ret_has_written = comeback->is_drained && rv == 0;
 	comeback->has_undrained = true;
-	(void)json_array_clear(comeback->moves);
 	rv = rv != 0 ? rv : blx__await(&await, error);
-	return rv != 0 ? rv : plan(comeback, error);
+	return rv != 0 ? rv : plan_rest(comeback, 0, error);
 }
 
+/* Only the target knows some reasons against a move, so other services take the place of one that
+ * it refuses. None takes that of a rollback, or a broken target would interrupt every service. */
 static int make_moves(struct comeback *comeback, blx_error *error)
 {
 	bool has_written = false;
+	bool has_refusal = false;
 	int rv = comeback->kind == BLX__COMEBACK_RESTORE ? end_drain(comeback, &has_written, error)
 							 : 0;
 
 	comeback->opts.wait = 1;
 	for (size_t i = 0; rv == 0 && i < json_array_size(comeback->moves); i++) {
 		json_t *move = json_array_get(comeback->moves, i);
+		const json_t *next = json_array_get(comeback->moves, i + 1);
 
 		if (json_object_get(move, "with") != NULL) {
 			rv = share_outcome(
 				comeback, move, json_array_get(comeback->moves, i - 1), error);
 		} else if (json_string_length(json_object_get(move, "detail")) == 0) {
-			rv = make_move(comeback, move, error);
+			rv = make_move(comeback, move, &has_refusal, error);
 			has_written = has_written || rv == 0;
+		}
+		if (rv == 0 && has_refusal && json_object_get(next, "with") == NULL) {
+			has_refusal = false;
+			rv = plan_rest(comeback, i + 1, error);
 		}
 	}
 	if (rv != 0 && has_written) {
@@ -242,13 +285,16 @@ static int run(struct comeback *comeback, int is_dry_run, const blx_service_opts
 	}
 	comeback->until_ns = blx__until_ns(comeback->opts.timeout_ms);
 	comeback->moves = json_array();
-	rv = comeback->moves != NULL ? plan(comeback, error) : fail_memory(comeback, error);
+	comeback->handled = json_object();
+	rv = comeback->moves != NULL && comeback->handled != NULL ? plan(comeback, error)
+								  : fail_memory(comeback, error);
 	if (rv == 0 && !is_dry_run) {
 		BLX__WRITTEN();
 		rv = make_moves(comeback, error);
 	}
 	text = rv == 0 ? blx__json_text(comeback->moves, JSON_COMPACT) : NULL;
 	json_decref(comeback->moves);
+	json_decref(comeback->handled);
 	if (text == NULL) {
 		return rv != 0 ? rv : fail_memory(comeback, error);
 	}
