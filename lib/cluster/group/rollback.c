@@ -7,6 +7,7 @@
 #include "cluster/group/rollback.h"
 
 #include "cluster/group/impl.h"
+#include "cluster/group/lost_entry.h"
 #include "cluster/group/own_write.h"
 #include "cluster/group/version.h"
 #include "core/base/assert.h"
@@ -174,6 +175,7 @@ bool blx__rollback_check(
 	if (is_trusted && !blx__group_is_leader(group) && !is_sole_voter(group) &&
 		blx__io_floor_is_above(entry, lost->term, lost->index)) {
 		*lost = entry;
+		blx__lost_entry_write(group, entry);
 	}
 	return true;
 }

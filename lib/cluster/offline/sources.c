@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/offline/sources.h"
 
+#include "cluster/group/lost_entry.h"
 #include "cluster/offline/say.h"
 #include "cluster/offline/sources_impl.h"
 #include "cluster/snapshot/set_aside.h"
@@ -49,10 +50,12 @@ static int read_group(struct blx__sources *sources, struct member *member,
 	const struct blx__salvage_dir *dir, unsigned number, blx_error *error)
 {
 	struct group *group = &sources->groups[number];
+	struct blx__io_floor lost = blx__lost_entry_read(dir->env->files, dir->path, number);
 	struct blx__salvage replica;
 	blx_error why = BLX_ERROR_INIT;
 	int rv = blx__salvage_group(dir, number, &replica, &why);
 
+	group->lost = lost.index > group->lost.index ? lost : group->lost;
 	if (blx__io_floor_is_above(replica.reached, group->reached.term, group->reached.index)) {
 		group->reached = replica.reached;
 	}
@@ -308,7 +311,8 @@ bool blx__sources_is_whole(const struct blx__sources *sources, unsigned number)
 {
 	const struct group *group = &sources->groups[number];
 
-	return !group->has_fork && !is_behind(group) && group->skipped == 0 &&
+	return !group->has_fork && !blx__sources_lack_lost(group) && !is_behind(group) &&
+	       group->skipped == 0 &&
 	       2 * blx__sources_voters_read(sources, number) > group->best.voters.count;
 }
 

@@ -3,6 +3,8 @@
 #include "cluster/offline/say.h"
 #include "cluster/offline/sources_impl.h"
 
+#include <inttypes.h>
+
 bool blx__sources_is_better(const struct member *a, struct blx__io_floor a_last,
 	const struct member *b, struct blx__io_floor b_last)
 {
@@ -105,8 +107,22 @@ int blx__sources_compare(struct blx__sources *sources, unsigned number, blx_erro
 	return read_again(sources, best, number, error);
 }
 
+bool blx__sources_lack_lost(const struct group *group)
+{
+	const struct blx__image_meta *meta =
+		group->member != NULL ? blx__image_meta(group->best.image) : NULL;
+
+	return meta != NULL && blx__io_floor_is_above(group->lost, meta->term, meta->index);
+}
+
 void blx__sources_say_forks(struct blx__sources *sources, unsigned number)
 {
+	if (blx__sources_lack_lost(&sources->groups[number])) {
+		blx__say(&sources->report.losses,
+			"  group %u lacks acknowledged writes: a member had entry %" PRIu64
+			" before its disk went back\n",
+			number, sources->groups[number].lost.index);
+	}
 	for (size_t i = 0; i < sources->count; i++) {
 		const struct member *member = &sources->members[i];
 

@@ -20,6 +20,7 @@ struct group {
 	struct blx__salvage best;
 	const struct member *member;  /* that has it; NULL: none has a replica */
 	struct blx__io_floor reached; /* the newest entry that any member has had */
+	struct blx__io_floor lost;    /* the newest committed entry that an old copy has lost */
 	const struct member *doubter; /* whose damaged log may have had more; NULL: none */
 	bool has_fork;                /* see has_forked */
 	bool is_set_aside;            /* best is from before a rebuild, and has no voters */
@@ -61,7 +62,10 @@ void blx__sources_take(struct group *group, const struct member *member,
  */
 int blx__sources_compare(struct blx__sources *sources, unsigned number, blx_error *error);
 
-/* Adds the forks of the group to the losses. */
+/* Returns whether no source has an entry that a member has lost when its disk went back. */
+bool blx__sources_lack_lost(const struct group *group);
+
+/* Adds to the losses what disks that went back have caused in the group. */
 void blx__sources_say_forks(struct blx__sources *sources, unsigned number);
 
 /* Returns how many voters of the group have given a replica. */
