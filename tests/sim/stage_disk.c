@@ -252,6 +252,14 @@ static const char *do_gather(struct sim_stage *stage, struct sim_member *member)
 	return text;
 }
 
+/* Why would blx_node_ready_wait() wait? */
+static const char *do_ready(struct sim_stage *stage, struct sim_member *member)
+{
+	const char *lack = member->node != NULL ? blx__node_lack(member->node) : "it is down";
+
+	return lack != NULL ? lack : "it is ready";
+}
+
 static const char *do_alerts(struct sim_stage *stage, struct sim_member *member)
 {
 	const struct blx__group *group = member->node != NULL ? member->node->group : NULL;
@@ -300,7 +308,7 @@ static const struct {
 	{"alerts", do_alerts}, {"serves", do_serves}, {"agree", do_agree}, {"fill", do_fill},
 	{"crowd", do_crowd}, {"slow", do_slow}, {"scratch", do_scratch}, {"installs", do_installs},
 	{"overdue", do_overdue}, {"fetches", do_fetches}, {"free", do_free}, {"aside", do_aside},
-	{"recover", do_recover}, {"gather", do_gather}, {"start", do_start}};
+	{"recover", do_recover}, {"gather", do_gather}, {"start", do_start}, {"ready", do_ready}};
 
 const char *sim_stage_disk(struct sim_stage *stage, const char *verb, struct sim_member *member)
 {

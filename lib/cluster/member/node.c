@@ -113,11 +113,18 @@ static bool awaits_promotion(struct blx__group *group)
 	       blx__tree_get(blx__group_inside(group).tree, key.bytes, key.len) != NULL;
 }
 
+static const char *lack_of_leader(const struct blx__group *group)
+{
+	return blx__group_is_below_floor(group) ? "it has no leader, and waits for one with the "
+						  "writes that its disk has lost"
+						: "it has no leader";
+}
+
 static const char *find_lack(struct blx__node *node)
 {
 	const struct blx__group_info *info = blx__group_info(node->group);
 	const char *lack = info->removed                         ? "it was removed from its cluster"
-			   : !blx__group_has_leader(node->group) ? "it has no leader"
+			   : !blx__group_has_leader(node->group) ? lack_of_leader(node->group)
 			   : !info->caught_up              ? "it has not caught up with its leader"
 			   : node->lagging.is_own          ? "it lags behind its leader"
 			   : awaits_promotion(node->group) ? "it is not a voter yet"

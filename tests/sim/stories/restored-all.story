@@ -31,6 +31,8 @@ ok
 > run 5000
 > who ABC
 none of them leads, 0 of 3 know a leader
+> disk ready A
+it has no leader, and waits for one with the writes that its disk has lost
 > kill A
 > kill B
 > kill C
