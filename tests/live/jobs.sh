@@ -128,6 +128,18 @@ host_in 1 systemctl kill -s KILL retry.service
 expect 1 "is Failed on n1: signal" job wait retry
 expect 1 "also with Restart=; for further attempts, define the job with --retries" job wait retry
 has_started retry 3 || fail "Restart= has repeated the run"
+
+echo "-- a corrected definition is executed once"
+job define stuck --memory 900GiB -- /bin/true >/dev/null
+job define failing --retries 100 -- /bin/false >/dev/null
+until_true 20 runs stuck '.[0].state == "Starting"'
+until_true 20 runs failing '.[0].retried > 0'
+for name in stuck failing; do
+	job define $name -- /bin/sh -c "echo $name >>'$dir/starts'" >/dev/null
+	expect 0 "" job wait $name
+	has_started $name 1 || fail "$name was not executed once: $(cat "$dir/starts")"
+done
+expect 0 "Replaced Succeeded" runs stuck 'map(.state) | join(" ")'
 expect 0 "- job good" host_on 2 apply --prune <(echo 'jobs: {}')
 
 echo "-- faults"

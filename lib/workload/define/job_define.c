@@ -9,6 +9,8 @@
 #include "store/record/service/driver_name.h"
 #include "store/record/table/defined.h"
 #include "store/record/table/encode.h"
+#include "store/record/table/value.h"
+#include "workload/define/service.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -172,6 +174,49 @@ int blx__job_kind_check(struct blx__edit *edit, blx_error *error)
 		       : blx__service_kind_check(edit, error);
 }
 
+/* Plans the stop of the changed service, if it waits for a host's claim. ret_waits: it does. */
+static int stop_unclaimed(struct blx__edit *edit, bool *ret_waits, blx_error *error)
+{
+	BLX__CLEANUP_FREE struct blx__service *service = blx__calloc(1, sizeof *service);
+	struct blx__guarded_item *item = blx__edit_item(edit);
+	BLX__CLEANUP_FREE char *planned = item->text;
+	int rv;
+
+	item->text = NULL;
+	if (service == NULL) {
+		return blx__edit_no_memory(error);
+	}
+	rv = blx__record_parse(BLX_RECORD_SERVICE, planned, strlen(planned), service, error);
+	*ret_waits = rv == 0 && service->job_state == BLX__JOB_PENDING;
+	if (*ret_waits) {
+		blx__service_set_wanted(service, BLX_SERVICE_STOPPED);
+	}
+	rv = rv != 0 ? rv : blx__record_dump(BLX_RECORD_SERVICE, service, &item->text, error);
+	blx__record_clear(BLX_RECORD_SERVICE, service);
+	return rv;
+}
+
+/* Each attempt executes the present definition, which gets a run of its own. So the run of the
+ * former definition must begin no further attempt. A claim depends on the service's revision, and
+ * therefore comes before this transaction or not at all. */
+static int supersede_run(struct blx__edit *edit, struct blx__job *job, blx_error *error)
+{
+	struct blx__run *run = blx__job_active(job);
+	bool waits = false;
+	int rv;
+
+	if (run == NULL || run->cause != BLX__RUN_BY_DEFINITION ||
+		blx__edit_item(edit)->text == NULL) {
+		return 0;
+	}
+	rv = stop_unclaimed(edit, &waits, error);
+	run->retries_left = 0;
+	if (rv == 0 && (waits || run->retry_at != 0)) {
+		blx__run_stop(run, BLX__RUN_REPLACED, "the job was defined again", blx__wall_ns());
+	}
+	return rv;
+}
+
 /* A job without a calendar runs when it is new, and when its service changes. One that takes
  * arguments waits for them. */
 static int merge_into(struct blx__edit *edit, struct blx__job *jobs, blx_error *error)
@@ -190,8 +235,9 @@ static int merge_into(struct blx__edit *edit, struct blx__job *jobs, blx_error *
 		!blx__command_takes_args(&edit->from->service) &&
 		(!edit->exists || json_object_size(edit->diff) > 0)) {
 		(void)blx__job_queue(job, BLX__RUN_BY_DEFINITION, blx__wall_ns());
+		rv = supersede_run(edit, job, error);
 	}
-	rv = compare(edit, edit->exists ? &jobs[0] : NULL, job, error);
+	rv = rv != 0 ? rv : compare(edit, edit->exists ? &jobs[0] : NULL, job, error);
 	return rv != 0 || (edit->exists && json_object_size(edit->diff) == 0)
 		       ? rv
 		       : blx__job_store(edit, job, error);
