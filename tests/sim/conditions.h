@@ -61,8 +61,9 @@ struct sim_quorum {
 	/* Borrowed: the leader at the last update, even if it was paused or stopping. NULL: none.
 	 */
 	const struct sim_member *last_leader;
-	unsigned last_voters; /* a bit for the host of each of its voters */
-	unsigned last_count;  /* of its voters, with or without a host */
+	uint64_t last_wake_ns; /* the end of its pause, as of that update */
+	unsigned last_voters;  /* a bit for the host of each of its voters */
+	unsigned last_count;   /* of its voters, with or without a host */
 	uint64_t term;
 	uint64_t conf_index;
 	uint64_t last_index;

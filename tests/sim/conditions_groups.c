@@ -109,14 +109,14 @@ static void note_leader(
 	quorum->conf_index = conf_index;
 }
 
-/* A leader that wakes between two updates may confirm a read with its majority, and then step down
- * or stop before the next update. */
+/* A leader that wakes between two updates may confirm a read with its majority, and then step down,
+ * stop or be paused again before the next update. */
 static bool may_have_led(const struct sim_conditions *conditions, const struct sim_quorum *quorum)
 {
 	const struct sim_member *leader = quorum->last_leader;
 	unsigned heard = 0;
 
-	if (leader == NULL || leader->env.paused_until_ns >= now_of(conditions)) {
+	if (leader == NULL || quorum->last_wake_ns >= now_of(conditions)) {
 		return false;
 	}
 	for (unsigned i = 0; i < conditions->cluster->count; i++) {
@@ -162,6 +162,7 @@ static void note_last_leader(struct sim_conditions *conditions, unsigned group)
 			blx__group_term(replica->group) > term) {
 			term = blx__group_term(replica->group);
 			quorum->last_leader = host;
+			quorum->last_wake_ns = host->env.paused_until_ns;
 			note_voters(conditions->cluster, quorum, replica->group);
 		}
 	}
