@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "vm_drill.h"
 
+#include "cluster/group/version.h"
+#include "cluster/member/impl.h"
 #include "groups.h"
 
 #define POLL_NS (100 * SIM_MS)
@@ -43,6 +45,13 @@ static bool lacks_quorum(const struct sim_availability *judge)
 		lacks = lacks || judge->conditions.groups[i].leader == NULL;
 	}
 	return lacks;
+}
+
+/* An initial member that has never connected keeps the cluster at its first version. */
+static bool reports_units(const struct sim_member *host)
+{
+	return sim_member_is_up(host) &&
+	       blx__group_version(host->node->group) >= BLX__FORMAT_HOST_REPORTS;
 }
 
 static void on_poll(struct sim_event *event)
@@ -91,7 +100,7 @@ bool sim_vm_drill_begin(struct sim_vm_drill *drill)
 		sim_outage_begin(&drill->outage, rng);
 		return true;
 	}
-	if (sim_chance(rng, 500)) {
+	if (sim_chance(rng, 500) && reports_units(&cluster->members[site->host])) {
 		site->hash = 0;
 		sim_site_tell(site, "loses its runner");
 	}
