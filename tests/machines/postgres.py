@@ -18,6 +18,8 @@ SETTINGS = """cd /etc/postgresql/15/main; echo 'host all postgres 10.0.2.254/32 
 printf "listen_addresses = '*'\\nrecovery_init_sync_method = syncfs\\n" >conf.d/rig.conf"""
 # n3 has the same new database as n1. An emulated NFS takes minutes for its thousand files.
 COPY_ON_SERVER = {"# on n1\nmount -t nfs4 10.0.0.3:": "# on n3\nmount --bind "}
+# An emulated CPU takes up to 20 s to stop the server and release its data. A host that is late is reset.
+DRBD_STOP_TIMEOUT = {",drbd=r0": ",drbd=r0 --stop-timeout 20s"}
 GUARD_SETTINGS = "/etc/systemd/system/blixard-guard.service.d"
 # Both resets are due at the same time, and that through the kernel would hide a watchdog that does nothing.
 WATCHDOG = "[Service]\nEnvironment=BLIXARD_WATCHDOG=/dev/watchdog BLIXARD_WATCHDOG_SEC=5 BLIXARD_RESET=off\n"
@@ -240,7 +242,7 @@ class Nfs(Database):
 class Drbd(Database):
     def set_up(self, changes):
         self.rig.follow(SHARED_PAGE, "Set up the resource", {"apt-get install drbd-utils\n": ""})
-        self.rig.follow(SHARED_PAGE, "PostgreSQL on DRBD", changes)
+        self.rig.follow(SHARED_PAGE, "PostgreSQL on DRBD", DRBD_STOP_TIMEOUT | (changes or {}))
 
     def wait_for_copies(self):
         def are_current():
