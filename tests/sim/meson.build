@@ -475,8 +475,10 @@ foreach name : ['remove-needed-voter', 'remove-while-founding', 'remove-while-gr
   test('sim-story-' + name + '-v5', blixard_sim, args: args, suite: 'sim')
   test('sim-finds-story-' + name, blixard_sim, args: ['--mutate', 'story:' + name] + args, suite: 'sim')
 endforeach
-test('sim-story-leave-after-upgrade', blixard_sim,
-  args: ['--upgrade', '--story', files('stories/leave-after-upgrade.story')], suite: 'sim')
+foreach name : ['leave-after-upgrade', 'version-lags']
+  test('sim-story-' + name, blixard_sim, args: ['--upgrade', '--story', files('stories/' + name + '.story')],
+    suite: 'sim')
+endforeach
 # Other planted faults that a story finds: the fault, and the story.
 foreach name, how : {
     'empty-voter': ['cure:17', 'absent-founder'],

@@ -149,13 +149,15 @@ static bool awaits_initial_member(struct blx__group *group)
 
 bool blx__group_version_is_due(struct blx__group *group)
 {
+	struct blx__group *system = blx__group_system(group);
 	bool is_current;
 
+	if (attainable(system) > blx__group_version(system)) {
+		return true;
+	}
 	/* A new leader may have the write of the version in its log, and not have applied it. */
 	(void)blx__guard_read_index(group->guard, &is_current);
-	return group->info.system == NULL &&
-	       (!is_current || attainable(group) > blx__group_version(group) ||
-		       awaits_initial_member(group));
+	return group == system && (!is_current || awaits_initial_member(group));
 }
 
 static void on_written(int code, void *data, uint64_t number)

@@ -19,8 +19,9 @@ struct blx__group;
 
 uint32_t blx__group_version(struct blx__group *group);
 
-/* Returns whether the leader is about to raise it, or to apply what may raise it. In a new cluster,
- * that includes a short wait for initial members that have not connected. */
+/* For the leader of any group: returns whether the version is about to rise, or has risen without
+ * this member's knowledge. In a new cluster, that includes a short wait for initial members that
+ * have not connected. */
 bool blx__group_version_is_due(struct blx__group *group);
 
 /* Returns the name of a member that keeps the version from rising because it is not connected,

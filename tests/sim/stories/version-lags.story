@@ -1,0 +1,26 @@
+# With --upgrade. The leader of a shard group has not yet applied the new cluster version, and gets a
+# write in the new format. It must not claim that members are too old.
+
+> members 3
+> lead A
+ok
+> set A /:shards/sim {"prefix":"/sim","slots":3,"groups":[1,2,3]}
+ok
+> run 6000
+> put A 1 10
+ok
+> upgrade A
+> upgrade B
+> run 6000
+> lead B
+ok
+> run 6000
+> group leader B 1
+A
+> stall A 200
+> upgrade C
+> until version B = the next one
+> version A
+the old one
+> both B 0 3
+ok
