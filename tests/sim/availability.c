@@ -10,6 +10,7 @@
 #include "meddler.h"
 #include "mutate.h"
 #include "sim/world/memory.h"
+#include "placement/order.h"
 #include "store/kv/path.h"
 #include "store/record/cluster/failover_times.h"
 #include "store/record/deployment/vip.h"
@@ -148,11 +149,14 @@ uint64_t sim_check_ns(const struct blx__service *service)
 		       : 0;
 }
 
+/* A record that a client has put on a node has no agreed timeout, so its fence has the default. */
 static uint64_t stop_ns_of(const struct blx__service *service)
 {
 	int64_t ms = service->stop_timeout > 0 ? service->stop_timeout : BLX__STOP_TIMEOUT_MS;
+	bool is_unreported = service->seen_node[0] != '\0' && service->seen == BLX_SERVICE_UNKNOWN;
+	int64_t agreed_ms = is_unreported ? blx__stop_agreed_ms(service) : service->stop_agreed;
 
-	return sim_later_ns((uint64_t)ms, (uint64_t)service->stop_agreed) * SIM_MS;
+	return sim_later_ns((uint64_t)ms, (uint64_t)agreed_ms) * SIM_MS;
 }
 
 uint64_t sim_failover_ns(const struct sim_times *times, const struct blx__service *service)
