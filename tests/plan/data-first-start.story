@@ -19,6 +19,9 @@ given two is to run data {"path":"/two"}
 then two says /two has files without a stamp on a, b; within 3 s
 then two says "blixard svc data two", then add --accept NODE
 then two runs nowhere for 20 s
+when the node record of b says lease 0
+then two runs nowhere for 5 s
+when the node record of b says lease 60000
 when a client sets data_accepted of two to b
 then two runs on b within 3 s
 

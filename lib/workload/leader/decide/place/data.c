@@ -100,10 +100,12 @@ static struct reports collect_reports(
 		struct blx__unit_row row = blx__model_unit_row(model, node, hand->name);
 		int content = row.data_token == token ? row.data : BLX__CONTENT_UNKNOWN;
 		bool lacks_host = node->unmanned || node->gone;
+		/* A report counts even if a client has cleared the lease in the node's record. */
+		bool has_reported = content != BLX__CONTENT_UNKNOWN && !node->gone;
 		struct names *slot = NULL;
 
 		if (node->drivers_only || is_excluded(hand->service, name) ||
-			(lacks_host && !is_rejoining(hand->scene, node, name))) {
+			(lacks_host && !has_reported && !is_rejoining(hand->scene, node, name))) {
 			continue;
 		}
 		if (content == BLX__CONTENT_UNSTAMPED || content == BLX__CONTENT_STAMPED) {
