@@ -76,6 +76,9 @@ enum sim_cause sim_cause_of(
 {
 	enum sim_condition condition = judge->conditions.hosts[host->number].is;
 	const struct sim_unit *own = &host->manager.list[unit];
+	/* No probe runs before the start has finished. */
+	bool fails_probes = (judge->cluster->copies.failing_on[unit] >> host->number & 1) != 0 &&
+			    own->active != BLX_UNIT_ACTIVATING;
 
 	if (condition == SIM_HOST_SILENT || condition == SIM_HOST_DISKLESS) {
 		return condition == SIM_HOST_SILENT ? SIM_CAUSE_SILENT : SIM_CAUSE_DISK;
@@ -89,10 +92,7 @@ enum sim_cause sim_cause_of(
 	if (sim_unit_lacks_port(own)) {
 		return SIM_CAUSE_PORT;
 	}
-	return (own->has_process && own->is_hung) ||
-			       (judge->cluster->copies.failing_on[unit] >> host->number & 1) != 0
-		       ? SIM_CAUSE_HANG
-		       : SIM_CAUSE_EXIT;
+	return (own->has_process && own->is_hung) || fails_probes ? SIM_CAUSE_HANG : SIM_CAUSE_EXIT;
 }
 
 const char *sim_cause_name(enum sim_cause cause)
