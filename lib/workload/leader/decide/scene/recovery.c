@@ -41,7 +41,8 @@ static bool is_awaited(struct blx__scene *scene, const struct blx__scene_node *n
 	struct blx__leftovers leftovers;
 
 	if (node->facts.member == BLX__MEMBER_RECOVERED) {
-		return !node->evicted;
+		/* A host that has joined is not off, whatever was said of its predecessor. */
+		return !node->evicted || runs_units(scene, node);
 	}
 	if (node->evicted && blx__scene_has_outlived(scene, BLX__STOP_TIMEOUT_MS)) {
 		return false;
