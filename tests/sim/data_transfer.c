@@ -101,7 +101,9 @@ static bool begin(struct sim_data_order *send, struct sim_data_order *receive)
 	if (!flag(receive, BLX__STAMP_PARTIAL, 0)) {
 		return fail(send, "the target is read-only");
 	}
-	sim_dataset_judge_overwrite(send->set, to, send->call->migration->replace_disks);
+	if (!send->call->migration->precopied) { /* that copy was never more than a partial one */
+		sim_dataset_judge_overwrite(send->set, to, send->call->migration->replace_disks);
+	}
 	sim_dataset_fill(send->set, to);
 	send->call->result.copied = 1;
 	send->call->result.total = 2;
