@@ -257,12 +257,32 @@ static void claim_judge_as_replica(struct sim_availability *judge, const struct 
 	}
 }
 
+/* Returns the group that answers a client's local read. The source of a move does until it has
+ * released the slot, although the catalog may follow the target already. */
+static unsigned group_of_read(
+	struct blx__shards *shards, const char *name, const struct blx__item *item)
+{
+	const uint8_t *key = blx__item_key(item);
+	unsigned followed = blx__catalog_slot(&shards->catalog, name).group;
+	unsigned mapped = shards->map != NULL
+				  ? blx__shard_map_group(shards->map, key, item->key_len, false)
+				  : BLX__SYSTEM_GROUP;
+	const struct blx__replica *source = blx__shards_replica(shards, mapped);
+
+	return followed != BLX__CATALOG_NOWHERE && source != NULL &&
+			       blx__holdings_custody(blx__group_inside(source->group).holdings,
+				       mapped, key, item->key_len) == BLX__CUSTODY_FROZEN
+		       ? mapped
+		       : followed;
+}
+
 /* As ops/base/verdicts.h finds it out. A client would not get what the catalog has kept of a slot
  * without a replica here, because its read goes to another member. */
-static bool has_outdated_group(const struct sim_member *member, const char *name)
+static bool has_outdated_group(
+	const struct sim_member *member, const char *name, const struct blx__item *item)
 {
 	struct blx__shards *shards = &member->node->shards;
-	unsigned group = blx__catalog_slot(&shards->catalog, name).group;
+	unsigned group = group_of_read(shards, name, item);
 	const struct blx__replica *replica =
 		group != BLX__CATALOG_NOWHERE ? blx__shards_replica(shards, group) : NULL;
 
@@ -312,7 +332,7 @@ static void claim_judge(struct sim_availability *judge, const struct sim_member 
 		judge->times.lease_ns =
 			sim_later_ns(times.lease_ns, (uint64_t)claim.node->lease * SIM_MS);
 	}
-	claim.has_outdated_group = (as & AS_REPLICA) != 0 && has_outdated_group(member, name);
+	claim.has_outdated_group = (as & AS_REPLICA) != 0 && has_outdated_group(member, name, item);
 	claim.verdict = blx__service_verdict(
 		service, claim.node, claim.has_outdated_group ? BLX_VERDICT_OUTDATED : 0, cause);
 	if ((as & AS_NEWEST) != 0) {

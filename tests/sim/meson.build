@@ -276,6 +276,7 @@ foreach name, how : {
   'sharded': [['--groups', '--services'], false],
   'fence-agents': [['--services', '--stay', '--fence-agents'], false],
   'sharded-site': [['--groups', '--site'], false],
+  'clone-sharded': [['--groups', '--site', '--scenario=clone'], false],
   'reuse': [['--site', '--scenario=reuse'], false],
   'reuse-sharded': [['--groups', '--site', '--scenario=reuse'], false],
   'restore': [['--site', '--scenario=restore'], false],
