@@ -20,6 +20,13 @@ static const char *do_watermark(struct sim_stage *stage, struct sim_member *memb
 	return "";
 }
 
+/* A reboot removes the watermark of the stopped member. */
+static const char *do_unmark(struct sim_stage *stage, struct sim_member *member)
+{
+	sim_inode_unlink(member->env.disk.root, "watermark");
+	return "";
+}
+
 /* Another program takes all free space. */
 static const char *do_fill(struct sim_stage *stage, struct sim_member *member)
 {
@@ -110,9 +117,10 @@ static const char *do_restore(struct sim_stage *stage, struct sim_member *member
 	return "";
 }
 
-/* A start that may be refused. */
+/* A start that may be refused, also after a refusal. */
 static const char *do_start(struct sim_stage *stage, struct sim_member *member)
 {
+	member->state = member->state == SIM_MEMBER_GONE ? SIM_MEMBER_DOWN : member->state;
 	return sim_member_start(member) ? "ok" : "it refuses to start";
 }
 
@@ -308,7 +316,8 @@ static const struct {
 	{"alerts", do_alerts}, {"serves", do_serves}, {"agree", do_agree}, {"fill", do_fill},
 	{"crowd", do_crowd}, {"slow", do_slow}, {"scratch", do_scratch}, {"installs", do_installs},
 	{"overdue", do_overdue}, {"fetches", do_fetches}, {"free", do_free}, {"aside", do_aside},
-	{"recover", do_recover}, {"gather", do_gather}, {"start", do_start}, {"ready", do_ready}};
+	{"recover", do_recover}, {"gather", do_gather}, {"start", do_start}, {"ready", do_ready},
+	{"unmark", do_unmark}};
 
 const char *sim_stage_disk(struct sim_stage *stage, const char *verb, struct sim_member *member)
 {

@@ -7,7 +7,6 @@
 #include "cluster/group/rollback.h"
 
 #include "cluster/group/impl.h"
-#include "cluster/group/lost_entry.h"
 #include "cluster/group/own_write.h"
 #include "cluster/group/version.h"
 #include "core/base/assert.h"
@@ -156,7 +155,7 @@ static void report(struct blx__group *group, uint64_t index, const char *source)
 			? "acknowledged writes are lost, and their revisions will be used again: "
 			  "put the newer directory back, or run \"blixard recover\""
 			: "it waits for a leader that has the entry; if all voters run and none "
-			  "has it, restart all members to accept the loss");
+			  "has it, run \"blixard recover\", or accept the loss by restarts");
 }
 
 bool blx__rollback_check(
@@ -175,7 +174,6 @@ bool blx__rollback_check(
 	if (is_trusted && !blx__group_is_leader(group) && !is_sole_voter(group) &&
 		blx__io_floor_is_above(entry, lost->term, lost->index)) {
 		*lost = entry;
-		blx__lost_entry_write(group, entry);
 	}
 	return true;
 }

@@ -67,10 +67,10 @@ static void file_take(struct blx__watermark *watermark)
 int blx__watermark_open(
 	struct blx__watermark *watermark, const struct blx__group *system, const char *path)
 {
+	watermark->system = system;
 	if (path == NULL) {
 		return 0;
 	}
-	watermark->system = system;
 	watermark->path = blx__strdup(path);
 	if (watermark->path == NULL) {
 		return BLX_ENOMEM;
@@ -91,10 +91,39 @@ void blx__watermark_finish(struct blx__watermark *watermark)
 	blx__free(watermark->path);
 }
 
-static bool is_lost_by_all(const struct blx__watermark *watermark, struct blx__group *group)
+static bool is_lost_by_all(const struct blx__watermark *watermark, struct blx__group *group,
+	struct blx__io_floor entry)
 {
 	return !watermark->has_old_voters[group->info.number] &&
-	       blx__rollback_is_lost_by_all(group, watermark->entries[group->info.number]);
+	       blx__rollback_is_lost_by_all(group, entry);
+}
+
+static bool has_passed(const struct blx__group *group, struct blx__io_floor entry)
+{
+	struct blx__io_floor durable = blx__rollback_durable(group);
+
+	return durable.index >= entry.index || durable.term > entry.term;
+}
+
+/* A loss that may be accepted stays until the log has passed it, because a recovery reports it. */
+static void note_loss(struct blx__watermark *watermark, struct blx__group *group)
+{
+	struct blx__lost_entry *kept = &watermark->lost.of[group->info.number];
+	struct blx__lost_entry now = *kept;
+	uint32_t voters = watermark->voters[group->info.number];
+
+	if (blx__io_floor_is_above(group->rollback.lost, now.entry.term, now.entry.index)) {
+		now = (struct blx__lost_entry){.entry = group->rollback.lost,
+			.voters = voters != 0 ? voters : blx__watermark_digest(group)};
+	}
+	if (has_passed(group, now.entry)) {
+		now = (struct blx__lost_entry){.voters = 0};
+	} else if (is_lost_by_all(watermark, group, now.entry)) {
+		now.voters = 0;
+	}
+	watermark->is_lost_due |=
+		now.entry.index != kept->entry.index || now.voters != kept->voters;
+	*kept = now;
 }
 
 static void forget_entry(struct blx__watermark *watermark, const struct blx__group *group)
@@ -106,12 +135,16 @@ static void forget_entry(struct blx__watermark *watermark, const struct blx__gro
 void blx__watermark_check(struct blx__watermark *watermark, struct blx__group *group)
 {
 	const struct blx__io_floor *entry = &watermark->entries[group->info.number];
+	const char *source = entry->index == watermark->lost.of[group->info.number].entry.index
+				     ? "an earlier run"
+				     : watermark->path;
 
 	PRE(!watermark->is_of_another);
 
-	if (entry->index == 0 || !blx__rollback_check(group, *entry, watermark->path, true)) {
+	if (entry->index == 0 || !blx__rollback_check(group, *entry, source, true)) {
 		return;
 	}
+	note_loss(watermark, group);
 	if (watermark->has_old_voters[group->info.number]) {
 		blx__log(BLX__LOG_WARN, "node",
 			"%s: the voters of group %u have changed since its disk's state, so no "
@@ -120,7 +153,8 @@ void blx__watermark_check(struct blx__watermark *watermark, struct blx__group *g
 			group->info.identity->name, group->info.number, entry->index);
 	}
 	/* Below cluster version 6 the file has no voters, and the other members may not answer. */
-	if (watermark->voters[group->info.number] == 0 || is_lost_by_all(watermark, group)) {
+	if (watermark->voters[group->info.number] == 0 ||
+		is_lost_by_all(watermark, group, *entry)) {
 		forget_entry(watermark, group);
 	}
 }
@@ -132,11 +166,12 @@ void blx__watermark_note(struct blx__watermark *watermark, struct blx__group *gr
 	struct blx__io_floor *entry = &watermark->entries[number];
 	uint32_t voters;
 
+	note_loss(watermark, group);
 	if (watermark->path == NULL) {
 		return;
 	}
-	if (durable.index < entry->index && durable.term <= entry->term) {
-		if (is_lost_by_all(watermark, group)) {
+	if (!has_passed(group, *entry)) {
+		if (is_lost_by_all(watermark, group, *entry)) {
 			forget_entry(watermark, group);
 		}
 		return;
@@ -177,13 +212,11 @@ static bool may_replace(struct blx__watermark *watermark)
 /* Makes a new file once, so that a link at the path is never followed. Later writes go to the same
  * file: one that is replaced every second would never reach the disk, and be empty after a crash of
  * the host. */
-static void write_run(struct blx__work *work)
+static void file_write(struct blx__watermark *watermark)
 {
-	struct blx__watermark *watermark = work->data;
 	const struct blx__files *files = watermark->system->info.env->files;
 	unsigned flags = BLX__OPEN_WRITE | BLX__OPEN_CREATE | BLX__OPEN_EXCLUSIVE;
 
-	blx_error_init(&watermark->error);
 	if (watermark->file == NULL && !watermark->is_foreign && !may_replace(watermark)) {
 		(void)blx__error_set(&watermark->error, BLX_EEXIST,
 			"%s is another kind of file, or unreadable; name another path",
@@ -201,6 +234,21 @@ static void write_run(struct blx__work *work)
 	}
 }
 
+static void write_run(struct blx__work *work)
+{
+	struct blx__watermark *watermark = work->data;
+	const struct blx__group_info *info = &watermark->system->info;
+
+	blx_error_init(&watermark->error);
+	if (watermark->len != 0) {
+		file_write(watermark);
+	}
+	if (watermark->writes_lost) {
+		(void)blx__lost_entries_write(
+			info->env->files, info->data_dir, &watermark->new_lost, &watermark->error);
+	}
+}
+
 static void on_written(struct blx__work *work)
 {
 	struct blx__watermark *watermark = work->data;
@@ -215,14 +263,11 @@ static void on_written(struct blx__work *work)
 	}
 }
 
-bool blx__watermark_flush(struct blx__watermark *watermark)
+static void bytes_fill(struct blx__watermark *watermark)
 {
 	bool has_voters = false;
 	size_t i;
 
-	if (watermark->is_busy || !watermark->is_due) {
-		return !watermark->is_busy;
-	}
 	blx__store_u64(watermark->bytes, watermark->system->info.identity->instance);
 	for (i = 0; i < BLX__GROUPS_MAX; i++) {
 		blx__store_u64(watermark->bytes + 8 + 16 * i, watermark->entries[i].term);
@@ -236,7 +281,25 @@ bool blx__watermark_flush(struct blx__watermark *watermark)
 			BLX__CLUSTER_ID_LEN);
 		bytes_seal(watermark, BLX__WATERMARK_SIZE);
 	}
+}
+
+bool blx__watermark_flush(struct blx__watermark *watermark)
+{
+	bool is_due = watermark->is_due && watermark->path != NULL;
+
+	if (watermark->is_busy || !(is_due || watermark->is_lost_due)) {
+		return !watermark->is_busy;
+	}
+	watermark->len = 0;
+	if (is_due) {
+		bytes_fill(watermark);
+	}
+	watermark->writes_lost = watermark->is_lost_due;
+	if (watermark->writes_lost) {
+		watermark->new_lost = watermark->lost;
+	}
 	watermark->is_due = false;
+	watermark->is_lost_due = false;
 	watermark->is_busy = true;
 	watermark->work =
 		(struct blx__work){.run = write_run, .done = on_written, .data = watermark};

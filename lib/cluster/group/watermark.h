@@ -9,6 +9,8 @@
  *
  * A start proves nothing, so it takes no entry out of the file. An entry goes when the log has
  * passed it, or when each voter has said that it lacks it too. Only then a restart accepts a loss.
+ * The same holds for a loss that any receipt has shown: the data directory keeps that entry
+ * (group/lost_entries.h), and a start takes it as if the file had it.
  *
  * The file also has a digest of each group's voters. A log that lacks the file's entry and has
  * other voters may find a majority among those, beside the real one. Such a replica never accepts
@@ -19,6 +21,7 @@
 #define BLX_GROUP_WATERMARK_H
 
 #include "cluster/group/io/io_meta.h"
+#include "cluster/group/lost_entries.h"
 #include "cluster/net/identity.h"
 #include "core/base/groups.h"
 #include "core/os/env.h"
@@ -44,13 +47,17 @@ struct blx__watermark {
 	bool has_old_voters[BLX__GROUPS_MAX]; /* the log had, when the member was opened */
 	bool is_of_another;                   /* directory; until the voters are checked */
 	bool is_due;                          /* the file lacks some of the entries */
-	bool is_warned;                       /* of a failed write */
-	bool is_busy;                         /* a worker has the following */
+	struct blx__lost_entries lost;
+	bool is_lost_due; /* the data directory has other lost entries */
+	bool is_warned;   /* of a failed write */
+	bool is_busy;     /* a worker has the following */
 	struct blx__work work;
 	struct blx__file *file; /* owned; NULL: not made yet */
 	bool is_foreign; /* the path had another kind of file, and is used only once it is free */
 	uint8_t bytes[BLX__WATERMARK_SIZE];
-	size_t len; /* of the bytes */
+	size_t len;                        /* of the bytes; 0: the file is not due */
+	struct blx__lost_entries new_lost; /* if writes_lost */
+	bool writes_lost;
 	blx_error error;
 };
 
@@ -60,8 +67,8 @@ int blx__watermark_open(
 void blx__watermark_finish(struct blx__watermark *watermark);
 
 /* In watermark_voters.c: compares the voters in the log with the file, and then forgets a file of
- * another directory. Call when the log is open, before its groups are taken. BLX_ECLUSTER: a
- * replica would lead alone by old voters. */
+ * another directory. Adds the entries that the directory has lost. Call when the log is open,
+ * before its groups are taken. BLX_ECLUSTER: a replica would lead alone by old voters. */
 int blx__watermark_check_voters(struct blx__watermark *watermark, blx_error *error);
 
 /* Likewise: returns the digest of the committed voters. 0: they are unknown, or the cluster version
@@ -71,13 +78,13 @@ uint32_t blx__watermark_digest(struct blx__group *group);
 /* Compares the log of a replica that has just started with the file. */
 void blx__watermark_check(struct blx__watermark *watermark, struct blx__group *group);
 
-/* Takes the replica's newest receipt. */
+/* Takes the replica's newest receipt, and what it has lost. */
 void blx__watermark_note(struct blx__watermark *watermark, struct blx__group *group);
 
 /* The same, but only if the voters have changed. */
 void blx__watermark_note_voters(struct blx__watermark *watermark, struct blx__group *group);
 
-/* Begins to write the file if it is out of date. Returns whether nothing is left to write. */
+/* Begins to write the files that are out of date. Returns whether nothing is left to write. */
 bool blx__watermark_flush(struct blx__watermark *watermark);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The voters in the watermark. The log is read before raft starts, because a sole voter leads at
- * once, and a member that is refused must leave its directory as it is. */
+ * once, and a member that is refused must leave its log as it is. */
 #include "cluster/group/impl.h"
 #include "cluster/group/io/io_voters.h"
 #include "cluster/group/version.h"
@@ -72,6 +72,9 @@ static int check_group(struct blx__watermark *watermark, unsigned number, blx_er
 		voters.ids[0] != info->identity->id) {
 		return 0;
 	}
+	watermark->lost.of[number] =
+		(struct blx__lost_entry){.entry = entry, .voters = watermark->voters[number]};
+	(void)blx__lost_entries_write(info->env->files, info->data_dir, &watermark->lost, NULL);
 	return blx__error_set(error, BLX_ECLUSTER,
 		"open %.50s: the watermark shows that it is an old copy, from before other voters "
 		"joined. Put the newer directory back; or remove the member, and join with an "
@@ -93,15 +96,34 @@ static void forget_other(struct blx__watermark *watermark)
 	watermark->is_of_another = false;
 }
 
+/* The receipt that has shown a loss to an earlier run may be gone. */
+static int check_lost(struct blx__watermark *watermark, unsigned number, blx_error *error)
+{
+	const struct blx__lost_entry *lost = &watermark->lost.of[number];
+	struct blx__io_floor *entry = &watermark->entries[number];
+
+	if (lost->voters == 0 || !blx__io_floor_is_above(lost->entry, entry->term, entry->index)) {
+		return 0;
+	}
+	*entry = lost->entry;
+	watermark->voters[number] = lost->voters;
+	return check_group(watermark, number, error);
+}
+
 int blx__watermark_check_voters(struct blx__watermark *watermark, blx_error *error)
 {
+	const struct blx__group_info *info = &watermark->system->info;
 	int rv = 0;
 
+	blx__lost_entries_read(info->env->files, info->data_dir, &watermark->lost);
 	for (unsigned i = 0; rv == 0 && i < BLX__GROUPS_MAX; i++) {
 		rv = watermark->voters[i] != 0 ? check_group(watermark, i, error) : 0;
 	}
 	if (rv == 0 && watermark->is_of_another) {
 		forget_other(watermark);
+	}
+	for (unsigned i = 0; rv == 0 && i < BLX__GROUPS_MAX; i++) {
+		rv = check_lost(watermark, i, error);
 	}
 	return rv;
 }

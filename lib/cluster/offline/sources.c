@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/offline/sources.h"
 
-#include "cluster/group/lost_entry.h"
+#include "cluster/group/lost_entries.h"
 #include "cluster/offline/say.h"
 #include "cluster/offline/sources_impl.h"
 #include "cluster/snapshot/set_aside.h"
@@ -50,12 +50,10 @@ static int read_group(struct blx__sources *sources, struct member *member,
 	const struct blx__salvage_dir *dir, unsigned number, blx_error *error)
 {
 	struct group *group = &sources->groups[number];
-	struct blx__io_floor lost = blx__lost_entry_read(dir->env->files, dir->path, number);
 	struct blx__salvage replica;
 	blx_error why = BLX_ERROR_INIT;
 	int rv = blx__salvage_group(dir, number, &replica, &why);
 
-	group->lost = lost.index > group->lost.index ? lost : group->lost;
 	if (blx__io_floor_is_above(replica.reached, group->reached.term, group->reached.index)) {
 		group->reached = replica.reached;
 	}
@@ -119,6 +117,18 @@ static void note_damages(struct blx__sources *sources, const struct blx__salvage
 	}
 }
 
+static void note_lost(struct blx__sources *sources, const struct blx__salvage_dir *dir)
+{
+	struct blx__lost_entries lost;
+
+	blx__lost_entries_read(dir->env->files, dir->path, &lost);
+	for (unsigned i = 0; i < BLX__GROUPS_MAX; i++) {
+		if (lost.of[i].entry.index > sources->groups[i].lost.index) {
+			sources->groups[i].lost = lost.of[i].entry;
+		}
+	}
+}
+
 static int read_member(
 	struct blx__sources *sources, const struct blx__salvage_dir *dir, blx_error *error)
 {
@@ -137,6 +147,7 @@ static int read_member(
 	*member = (struct member){.path = dir->path, .identity = dir->identity};
 	sources->count++;
 	note_damages(sources, dir);
+	note_lost(sources, dir);
 	for (i = 0; rv == 0 && i < BLX__GROUPS_MAX; i++) {
 		rv = read_group(sources, member, dir, i, error);
 	}

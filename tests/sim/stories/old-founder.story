@@ -20,7 +20,15 @@ ok
 > disk start A
 it refuses to start
 
-# The refusal has written nothing, so the other directory has all that was committed.
+# The directory keeps that finding, for a recovery and for a start without the watermark.
+
+> disk recover A
+with losses: 10
+> disk unmark A
+> disk start A
+it refuses to start
+
+# The refusal has written nothing to the log, so the other directory has all that was committed.
 
 > kill B
 > disk gather A

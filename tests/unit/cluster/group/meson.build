@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['behind', 'changes', 'flow', 'io_pace', 'join_step', 'lost_key', 'members', 'notices',
-  'proposals', 'read_lease', 'rotate_step', 'space', 'update']
+foreach name : ['behind', 'changes', 'flow', 'io_pace', 'join_step', 'lost_entries', 'lost_key', 'members',
+  'notices', 'proposals', 'read_lease', 'rotate_step', 'space', 'update']
   test('unit-group-' + name,
     executable('test-group-' + name, files('test_' + name + '.c'), kwargs: member_args),
     suite: 'unit', timeout: 120)
