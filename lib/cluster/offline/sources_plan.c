@@ -94,7 +94,9 @@ static void say_groups(const struct blx__sources *sources, struct blx__buf *buf)
 		say_damaged(&group->best, buf);
 		are_whole = are_whole && (group->has_fork || blx__sources_is_whole(sources, i));
 	}
-	blx__say(buf, "  Writes that were never acknowledged may be included.\n");
+	blx__say(buf,
+		"  Writes that were never acknowledged may be included. If a directory is an\n"
+		"  old copy, later writes are missing even from a group that is complete.\n");
 	if (!are_whole) {
 		blx__say(buf,
 			"  A group that is behind lacks acknowledged writes, and its parts of "

@@ -87,8 +87,9 @@ static const struct {
 	[DISK_HANGS] = {"disk-hangs",
 		"See \"dmesg\" on its host. If it leads, try \"blixard cluster transfer\"."},
 	[DISK_WENT_BACK] = {"disk-went-back",
-		"See its log for what is lost, and never restore a data directory. A restart of "
-		"the member ends this finding."},
+		"Never restore a data directory. Once a leader has sent it the writes again, a "
+		"restart ends this finding. If no member has them, restarts accept their loss, and "
+		"revisions are used twice: run \"blixard recover\" instead."},
 	[DIVERGED] = {"diverged", "On its host, as its user: copy its data directory, run "
 				  "\"blixard node rebuild\", and start it."},
 	[DISPUTED] = {"disputed",
