@@ -196,8 +196,8 @@ static int stop_unclaimed(struct blx__edit *edit, bool *ret_waits, blx_error *er
 	return rv;
 }
 
-/* Each attempt executes the present definition, which gets a run of its own. So the run of the
- * former definition must begin no further attempt. A claim depends on the service's revision, and
+/* Each attempt executes the present definition, which has a queued run. So the active run must
+ * begin no further attempt, whatever has caused it. A claim depends on the service's revision, and
  * therefore comes before this transaction or not at all. */
 static int supersede_run(struct blx__edit *edit, struct blx__job *job, blx_error *error)
 {
@@ -205,8 +205,9 @@ static int supersede_run(struct blx__edit *edit, struct blx__job *job, blx_error
 	bool waits = false;
 	int rv;
 
-	if (run == NULL || run->cause != BLX__RUN_BY_DEFINITION ||
-		blx__edit_item(edit)->text == NULL) {
+	PRE(blx__job_queued_like(job, NULL) != NULL);
+
+	if (run == NULL || blx__edit_item(edit)->text == NULL) {
 		return 0;
 	}
 	rv = stop_unclaimed(edit, &waits, error);
@@ -215,6 +216,18 @@ static int supersede_run(struct blx__edit *edit, struct blx__job *job, blx_error
 		blx__run_stop(run, BLX__RUN_REPLACED, "the job was defined again", blx__wall_ns());
 	}
 	return rv;
+}
+
+/* A run that is queued already serves, because it will execute the new definition. */
+static int run_once(struct blx__edit *edit, struct blx__job *job, blx_error *error)
+{
+	if (blx__job_queued_like(job, NULL) == NULL) {
+		if (blx__job_queue_is_full(job)) {
+			return 0;
+		}
+		(void)blx__job_queue(job, BLX__RUN_BY_DEFINITION, blx__wall_ns());
+	}
+	return supersede_run(edit, job, error);
 }
 
 /* A job without a calendar runs when it is new, and when its service changes. One that takes
@@ -231,11 +244,9 @@ static int merge_into(struct blx__edit *edit, struct blx__job *jobs, blx_error *
 		return rv;
 	}
 	if (job->calendar[0] == '\0' && !job->suspended &&
-		blx__job_queued_like(job, NULL) == NULL && !blx__job_queue_is_full(job) &&
 		!blx__command_takes_args(&edit->from->service) &&
 		(!edit->exists || json_object_size(edit->diff) > 0)) {
-		(void)blx__job_queue(job, BLX__RUN_BY_DEFINITION, blx__wall_ns());
-		rv = supersede_run(edit, job, error);
+		rv = run_once(edit, job, error);
 	}
 	rv = rv != 0 ? rv : compare(edit, edit->exists ? &jobs[0] : NULL, job, error);
 	return rv != 0 || (edit->exists && json_object_size(edit->diff) == 0)

@@ -140,6 +140,39 @@ Test(job, one_without_a_calendar_runs_when_its_service_changes)
 		"");
 }
 
+/* Run 1 waits for a node, and would execute the new definition too. */
+static void correct_and_expect_one_run(void)
+{
+	one_wait_for(&one, "/:services/sum", "NoPlace");
+	one_says(&one, define("{'command': ['/bin/b']}"), 0, "");
+	one_says(&one, blx_job_wait(one.client, "sum", 1, 5000, &one.error), BLX_EFAILED,
+		"is Replaced");
+	one_wait_for(&one, "/:jobs/sum", "Starting");
+	cr_assert(shows("'number':2,'state':'Starting'"));
+	cr_assert(!shows("'number':3"));
+}
+
+Test(job, a_new_definition_replaces_a_waiting_run_that_has_another_behind_it)
+{
+	one_says(&one, define("{'command': ['/bin/a']}"), 0, "");
+	one_wait_for(&one, "/:services/sum", "NoPlace");
+	one_says(&one, blx_job_run(one.client, "sum", ONE_LONG_MS, NULL, &one.error), 0, "");
+	correct_and_expect_one_run();
+}
+
+Test(job, a_new_definition_replaces_a_waiting_run_of_its_former_calendar)
+{
+	one_says(&one, define("{'command': ['/bin/a'], 'calendar': '*:*:*'}"), 0, "");
+	correct_and_expect_one_run();
+}
+
+Test(job, a_new_definition_replaces_a_waiting_run_of_an_operator)
+{
+	one_says(&one, define("{'command': ['/bin/a'], 'calendar': '2199-01-01'}"), 0, "");
+	one_says(&one, blx_job_run(one.client, "sum", ONE_LONG_MS, NULL, &one.error), 0, "");
+	correct_and_expect_one_run();
+}
+
 Test(job, a_suspended_one_stays_so_and_queues_one_run_at_most)
 {
 	uint64_t run = 0;
