@@ -10,6 +10,7 @@ foreach name : ['clone', 'clone-in-shutdown', 'clone-of-shutdown', 'clone-sharde
     'shorter-lease-lapse', 'shorter-lease-restart', 'shutdown-after-start', 'stop-of-member',
     'suspension', 'old-heartbeats', 'outdated-group', 'ready-over-elections', 'silent-manager',
     'suspended-group', 'suspended-reader', 'old-first-heartbeat', 'cut-from-group',
-    'cut-leader-from-group', 'lagging-host-version-5', 'unstored-report', 'recovery-handover']
+    'cut-leader-from-group', 'lagging-host-version-5', 'recovery-handover',
+    raft_is_015 ? 'unstored-report' : 'stalled-disk']
   test('plan-members-' + name, plan_members, args: [files(name + '.story')], suite: 'unit')
 endforeach
