@@ -213,6 +213,8 @@ enum blx_record_kind {
 	 *	drivers          list: the drivers of its member (workload.h). Written by it
 	 *	drivers_only     boolean: its member runs workloads, but no units. Written by it
 	 *	evicted          boolean: an operator declared the node dead
+	 *	former_units_off boolean: the host is known to run no unit of the cluster from
+	 *	                 which this one was recovered; see blx_host_confirm_off()
 	 *	lease            ms that the host keeps running exclusive services without
 	 *	                 hearing from the leader
 	 *	lease_fault      why the host has no lease that it can use, for people; empty: it

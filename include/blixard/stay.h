@@ -42,8 +42,8 @@ BLX_API int blx_host_set_maintenance(
 
 /*
  * Confirms that a silent host is switched off. Its services that stay or are in maintenance then
- * fail over. The host may boot again when the call has returned. If it is only cut off, those
- * services run twice.
+ * fail over, and a restored cluster stops waiting for it. The host may boot again when the call has
+ * returned. If it is only cut off, services run twice.
  *
  * BLX_ECONFLICT: the node is Healthy. BLX_ENOENT: no such node.
  */

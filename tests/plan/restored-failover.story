@@ -1,16 +1,27 @@
-# A host has joined a restored cluster, and is given up before it has stopped the old cluster's units.
-# It may still run an exclusive service, so that one waits for the old leases even if it is shared now.
+# After the backup, a service is set to stay. A failover of its host proves no stop, whether the
+# host has joined or not. Only the confirmation that it is off ends the wait.
 given host a
 given host b
-given db runs on b
-when the cluster is restored
-when host a boots
-when host a joins again
-when host b joins again
+given db runs on b stop_timeout 4000
+when a backup is saved
+when a client sets without_quorum of db to stay
+then the waiver of db is InEffect within 3 s
 when host b is cut off
-when 3 s pass
-when the record of db says shared true
+when the cluster is restored
+when host a joins again
+when the node record of b says evicted true
+then db runs nowhere but on b for 120 s
+then the fence has the word confirm-off
+
+given db does not stop on b
+when host b is back
+when host b joins again
+then the node record of b has "lease" within 5 s
+when host b is cut off
 when the node record of b says evicted true
 then the fence has the word undrain within 2 s
-then db is Unknown for 60 s
-then db is Running within 30 s
+then db runs nowhere but on b for 120 s
+
+when host b boots
+when the node record of b says former_units_off true
+then db runs on a within 30 s

@@ -27,7 +27,7 @@ then the node record of b has "zone":"east"
 then kept has a reservation
 
 # Once no host is missing, only exclusive services wait for the old leases.
-when the node record of c says evicted true
+when the node record of c says former_units_off true
 then web runs on a within 3 s
 then log runs nowhere for 12 s
 then db is Running within 20 s

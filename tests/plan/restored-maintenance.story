@@ -16,7 +16,7 @@ when host b joins again
 then the copies of app are b:/v1 within 5 s
 
 # The former host may run an exclusive service until an operator confirms its stop.
-when the node record of a says evicted true
+when the node record of a says former_units_off true
 then web runs on b within 3 s
 then db runs nowhere for 100 s
 then db says a host of the former cluster may still run it

@@ -14,7 +14,7 @@ when a client may not delete /:nodes/a
 when a client may not put {"status":"Active"} at /:nodes/a
 
 # A host that is confirmed to be off needs no record.
-when the node record of c says evicted true
+when the node record of c says former_units_off true
 when a client deletes /:nodes/c
 then db runs nowhere but on a for 100 s
 

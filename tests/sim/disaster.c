@@ -572,12 +572,12 @@ static bool misses_no_host(struct sim_disaster *disaster)
 		char *text;
 
 		if (sim_record_read(leader, BLX_RECORD_HOST, name, &node) == 0 ||
-			node.member != BLX__MEMBER_RECOVERED || node.evicted ||
+			node.member != BLX__MEMBER_RECOVERED || node.former_units_off ||
 			blx__group_member_id(leader->node->group, name) != 0) {
 			continue;
 		}
 		key[sizeof ":nodes"] = name[0];
-		node.evicted = 1;
+		node.former_units_off = 1;
 		text = blx__record_encode(of, &node, NULL);
 		write_key(disaster, key, sizeof key - 1, text);
 		blx__free(text);

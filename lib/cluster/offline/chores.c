@@ -52,7 +52,7 @@ static bool is_awaited(const struct blx__item *item, const struct blx__found_opt
 		return false;
 	}
 	blx__free(node->extra);
-	return node->member != 0 && !node->evicted;
+	return node->member != 0 && !node->former_units_off;
 }
 
 static const struct chore {

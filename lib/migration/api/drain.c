@@ -6,7 +6,6 @@
 #include "core/base/opts.h"
 #include "core/base/texts.h"
 #include "core/base/time.h"
-#include "store/record/service/host_id.h"
 #include "store/record/table/structs.h"
 
 #include <string.h>
@@ -57,8 +56,7 @@ static int change_undrain(void *record, int exists, void *data, blx_error *error
 	}
 	info->draining = 0;
 	info->copy_data = 0;
-	/* In a host of the former cluster, it is the confirmation that the host is off. */
-	info->evicted = info->evicted && info->member == BLX__MEMBER_RECOVERED;
+	info->evicted = 0;
 	info->drain_deadline = 0;
 	/* The leader sets the status to Failed again if the node is not heard. */
 	info->status = info->health == BLX_HEALTH_FAILED ? BLX_HOST_FAILED : BLX_HOST_ACTIVE;

@@ -11,7 +11,6 @@
 #include "workload/api/node_services.h"
 #include "workload/api/service.h"
 #include "store/record/rule/rule.h"
-#include "store/record/service/host_id.h"
 #include "store/record/service/waiver.h"
 
 #include <blixard/stay.h>
@@ -311,16 +310,37 @@ int blx_service_confirm_stopped(
 	return rv != 0 ? rv : blx__consensus_failed(visit_all(&order, confirm, error), error);
 }
 
-/* A restored cluster waits for each host of its backup that is not evicted. */
-static int change_former_node(void *record, int exists, void *data, blx_error *error)
+static int change_former_units(void *record, int exists, void *data, blx_error *error)
 {
 	struct blx__host *node = record;
 
-	if (!exists || node->member != BLX__MEMBER_RECOVERED || node->evicted) {
+	if (!exists || node->former_units_off) {
 		return 1;
 	}
-	node->evicted = 1;
+	node->former_units_off = 1;
 	return 0;
+}
+
+/* Writes the node only while a recovered cluster waits, so that otherwise the call needs no right
+ * to do so. A client that may not read the fence gets no further than the services. */
+static int confirm_former_units(const struct order *order, blx_error *error)
+{
+	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = blx__left_ms(order->until_ns)};
+	blx_error why = BLX_ERROR_INIT;
+	blx_value *fence = NULL;
+	int rv = blx_get_consistent(
+		order->client, "/:config/recovered.fence", &opts, &fence, NULL, &why);
+
+	blx_value_free(fence);
+	if (rv == BLX_ENOENT || rv == BLX_EPERM) {
+		return 0;
+	}
+	if (rv != 0) {
+		blx__error_copy(error, &why);
+		return rv;
+	}
+	return blx__record_change(order->client, BLX_RECORD_HOST, order->node, order->until_ns,
+		change_former_units, NULL, error);
 }
 
 int blx_host_confirm_off(
@@ -334,8 +354,7 @@ int blx_host_confirm_off(
 
 	rv = rv != 0 ? rv : check_silent(&order, node, error);
 	if (rv == 0 && order.is_known) {
-		rv = blx__record_change(client, BLX_RECORD_HOST, node, order.until_ns,
-			change_former_node, NULL, error);
+		rv = confirm_former_units(&order, error);
 	}
 	rv = rv != 0 ? rv : visit_all(&order, confirm, error);
 	if (rv == 0 && !order.is_known) {

@@ -42,11 +42,11 @@ static void recover_service(struct blx__service *service)
 }
 
 /* The leader gives the record to the new member of that name (decide/depart.c). A restore waits for
- * that member unless the node is evicted, as is one whose host ran no units. */
+ * that member, unless its host ran no units. */
 static void recover_node(struct blx__host *node)
 {
 	if (node->member != 0 && node->member != BLX__MEMBER_RECOVERED) {
-		node->evicted = node->gone || node->lease == 0 || node->drivers_only;
+		node->former_units_off = node->gone || node->lease == 0 || node->drivers_only;
 	}
 	node->lease = 0;
 	node->lease_boot = 0;

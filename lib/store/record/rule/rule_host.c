@@ -89,7 +89,7 @@ static int check_lease(
 /* A node that a member has claimed without a lease runs no units. */
 static bool is_to_report(const struct blx__host *node)
 {
-	return node != NULL && !node->evicted && !node->drivers_only &&
+	return node != NULL && !node->former_units_off && !node->drivers_only &&
 	       (node->member == 0 || node->member == BLX__MEMBER_RECOVERED || node->lease != 0);
 }
 
@@ -112,8 +112,7 @@ static int check_recovery(
 	}
 	return blx__rule_redirect(change,
 		"the recovered cluster waits for this host's report; if the host is off",
-		before->member == BLX__MEMBER_RECOVERED ? "node confirm-off" : "failover",
-		change->name);
+		"node confirm-off", change->name);
 }
 
 int blx__rule_check_host(

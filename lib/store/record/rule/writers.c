@@ -28,9 +28,9 @@ static const char *const *const fields_of[] = {
 };
 
 static const char *const *const node_fields_of[] = {
-	[BLX__WRITER_CLIENT] =
-		FIELDS("labels", "taints", "fixed", "draining", "drain_deadline", "copy_data",
-			"evicted", "maintenance", "fence_agent", "fence_options", "fence_secret"),
+	[BLX__WRITER_CLIENT] = FIELDS("labels", "taints", "fixed", "draining", "drain_deadline",
+		"copy_data", "evicted", "former_units_off", "maintenance", "fence_agent",
+		"fence_options", "fence_secret"),
 	[BLX__WRITER_LEADER] = FIELDS("health", "last_heartbeat", "gone", "lease_epoch",
 		"fenced_stop", "lease_fault", "unconfirmed", "lagging_group", "drain_result",
 		"drain_cause"),

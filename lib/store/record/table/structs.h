@@ -381,7 +381,11 @@ struct blx__host {
 	/* ms that the host keeps running exclusive services without hearing from the
 	 * leader. Written by the host. */
 	int64_t lease;
-	int evicted;    /* 1: an operator declared the node dead */
+	int evicted; /* 1: an operator declared the node dead */
+	/* 1: the host runs no unit of a former cluster. A recovery sets it for a host without
+	 * units, and an operator's confirmation for one that is off. Unlike evicted, it ends a
+	 * restore's wait. */
+	int former_units_off;
 	int64_t member; /* id of the host's member; 0: none */
 	/* 1: the member was removed from the cluster. The record is removed once none of
 	 * its services can still run there. */

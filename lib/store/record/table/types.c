@@ -80,6 +80,7 @@ static const struct blx__field node_fields[] = {
 	{COUNTER(struct blx__host, lease_boot), ADDED(BLX__FORMAT_BOOTS)},
 	{ENUM(struct blx__host, drain_result, blx__result_names), ADDED(BLX__FORMAT_OUTCOMES)},
 	{TEXT(struct blx__host, drain_cause), ADDED(BLX__FORMAT_OUTCOMES)},
+	{BOOL(struct blx__host, former_units_off), ADDED(BLX__FORMAT_LEFTOVERS)},
 };
 
 static const struct blx__field use_fields[] = {

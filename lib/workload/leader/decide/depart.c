@@ -227,6 +227,7 @@ static void hand_over(struct blx__hand *hand, const struct blx__scene_node *node
 	info->drivers_count = 0;
 	memset(info->drivers, 0, sizeof info->drivers);
 	info->evicted = 0;
+	info->former_units_off = 0;
 	info->maintenance = 0;
 	info->draining = 0;
 	info->copy_data = 0;

@@ -17,11 +17,11 @@ static void describe_wait(const struct blx__scene *scene, char ret_text[BLX__DET
 	if (node == NULL) {
 		(void)snprintf(ret_text, BLX__DETAIL_MAX,
 			BLX__RESTORE_FENCE_TEXT "; " BLX__RECOVER_FENCE_TEXT);
-	} else if (node->evicted) {
+	} else if (node->evicted && !node->gone) {
 		(void)snprintf(ret_text, BLX__DETAIL_MAX,
 			BLX__RESTORE_FENCE_TEXT
-			"; services wait for the old lease of %s, which is given up; "
-			"if that host runs: blixard node undrain %s",
+			"; services wait for %s, which is given up; if that host runs: "
+			"blixard node undrain %s; if it is off: blixard node confirm-off",
 			node->name, node->name);
 	} else if (node->gone) {
 		(void)snprintf(ret_text, BLX__DETAIL_MAX,
@@ -39,7 +39,7 @@ static void describe_wait(const struct blx__scene *scene, char ret_text[BLX__DET
 		(void)snprintf(ret_text, BLX__DETAIL_MAX,
 			BLX__RESTORE_FENCE_TEXT
 			"; services wait for %s to stop the old cluster's units; "
-			"if that host is off: blixard failover %s",
+			"if that host is off: blixard node confirm-off %s",
 			node->name, node->name);
 	}
 }

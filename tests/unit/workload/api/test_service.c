@@ -639,14 +639,26 @@ Test(service, what_operators_say_of_nodes_is_written, .init = begin, .fini = end
 	blx__record_clear(BLX_RECORD_HOST, &info);
 }
 
-Test(service, an_undrain_keeps_the_confirmation_for_a_former_host, .init = begin, .fini = end)
+static bool are_former_units_off(const char *node)
 {
-	one_own_put(&one, "/:nodes/a",
-		"{\"health\":\"Failed\",\"evicted\":true,\"member\":9007199254740991}");
+	load(BLX_RECORD_HOST, node, &info);
+	blx__free(info.extra);
+	return info.former_units_off != 0;
+}
+
+Test(service, only_a_confirmation_says_that_former_units_are_off, .init = begin, .fini = end)
+{
+	one_own_put(&one, "/:nodes/a", "{\"health\":\"Failed\"}");
+	cr_assert_eq(blx_host_confirm_off(one.client, "a", ONE_LONG_MS, &one.error), 0);
+	cr_assert_not(are_former_units_off("a"), "the cluster was not recovered");
+
+	one_own_put(&one, "/:config/recovered.fence", "the cluster was restored");
+	cr_assert_eq(blx_host_failover(one.client, "a", ONE_LONG_MS, &one.error), 0);
+	cr_assert_not(are_former_units_off("a"));
+	cr_assert_eq(blx_host_confirm_off(one.client, "a", ONE_LONG_MS, &one.error), 0);
+	cr_assert(are_former_units_off("a"));
 	cr_assert_eq(blx_host_undrain(one.client, "a", ONE_LONG_MS, &one.error), 0);
-	load(BLX_RECORD_HOST, "a", &info);
-	cr_assert_eq(info.evicted, 1);
-	blx__record_clear(BLX_RECORD_HOST, &info);
+	cr_assert(are_former_units_off("a"));
 }
 
 Test(service, each_reason_against_a_node_is_told, .init = begin, .fini = end)

@@ -21,9 +21,18 @@ static bool runs_units(const struct blx__scene *scene, const struct blx__scene_n
 	       (node->claimed || blx__recovery_may_have_host(scene->tree, node->name));
 }
 
-bool blx__scene_node_reports(const struct blx__scene *scene, const struct blx__scene_node *node)
+/* A host that has joined is not off, whatever was said of its predecessor. */
+static bool is_off(const struct blx__scene *scene, const struct blx__scene_node *node)
 {
-	return !node->evicted && runs_units(scene, node);
+	return node->former_units_off &&
+	       !(node->facts.member == BLX__MEMBER_RECOVERED && runs_units(scene, node));
+}
+
+/* Returns whether a report of the host's data is to be expected. */
+static bool reports(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	return runs_units(scene, node) && !node->evicted &&
+	       !(is_off(scene, node) && node->health == BLX_HEALTH_FAILED);
 }
 
 /* The report of a former member stays until its node is handed over. */
@@ -34,21 +43,17 @@ static bool read_leftovers(const struct blx__scene *scene, const struct blx__sce
 	       (uint64_t)ret_leftovers->recovery == scene->recovery.revision;
 }
 
-/* A failover proves no stop. Until the old leases have ended, that host may run a service as an
- * exclusive one, even if the record now says that it is shared. */
-static bool is_awaited(struct blx__scene *scene, const struct blx__scene_node *node)
+/* A failover ends no wait, because no time ends a unit that stays. */
+static bool is_awaited(const struct blx__scene *scene, const struct blx__scene_node *node)
 {
 	struct blx__leftovers leftovers;
 
-	if (node->facts.member == BLX__MEMBER_RECOVERED) {
-		/* A host that has joined is not off, whatever was said of its predecessor. */
-		return !node->evicted || runs_units(scene, node);
-	}
-	if (node->evicted && blx__scene_has_outlived(scene, BLX__STOP_TIMEOUT_MS)) {
+	if (is_off(scene, node)) {
 		return false;
 	}
-	return runs_units(scene, node) &&
-	       (!read_leftovers(scene, node, &leftovers) || leftovers.has_units);
+	return node->facts.member == BLX__MEMBER_RECOVERED ||
+	       (runs_units(scene, node) &&
+		       (!read_leftovers(scene, node, &leftovers) || leftovers.has_units));
 }
 
 void blx__scene_recovery_update(struct blx__scene *scene)
@@ -99,7 +104,7 @@ const struct blx__scene_recovery *blx__scene_recovery(struct blx__scene *scene)
 		bool is_unheard = read_leftovers(scene, node, &leftovers)
 					  ? leftovers.stamps_count > 0 &&
 						    !add_stamps(scene, node->name, &leftovers)
-					  : blx__scene_node_reports(scene, node);
+					  : reports(scene, node);
 
 		if (is_unheard && recovery->unheard == NULL) {
 			recovery->unheard = node;

@@ -31,9 +31,6 @@ void blx__scene_recovery_update(struct blx__scene *scene);
 /* Returns scene->recovery with all its fields. */
 const struct blx__scene_recovery *blx__scene_recovery(struct blx__scene *scene);
 
-/* Returns whether the node has a member that runs units, or is about to get one. */
-bool blx__scene_node_reports(const struct blx__scene *scene, const struct blx__scene_node *node);
-
 /* Returns whether a host of the former cluster may run the service, whatever its record says. A
  * request to stop it has no outcome until then. */
 static inline bool blx__scene_doubts_stop(

@@ -157,6 +157,7 @@ struct blx__scene_node {
 	bool shutting_down;
 	bool maintenance;
 	bool evicted;
+	bool former_units_off;
 	bool gone;
 	uint8_t condition; /* enum blx__node_condition */
 	bool claimed;      /* its member has written the record */

@@ -245,6 +245,7 @@ static int take_node(const struct blx__item *item, void *entry)
 	node->shutting_down = record->shutting_down != 0;
 	node->maintenance = record->maintenance != 0;
 	node->evicted = record->evicted != 0;
+	node->former_units_off = record->former_units_off != 0;
 	node->gone = record->gone != 0;
 	node->claimed = record->member != 0;
 	/* A record that no member has written does not say which lease a host there has. */
