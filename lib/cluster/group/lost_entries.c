@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/lost_entries.h"
 
+#include "core/base/error.h"
 #include "core/os/private_file.h"
 
 #include <inttypes.h>
@@ -37,20 +38,28 @@ static void take_line(const char *line, struct blx__lost_entries *lost)
 	}
 }
 
-void blx__lost_entries_read(
-	const struct blx__files *files, const char *data_dir, struct blx__lost_entries *ret_lost)
+int blx__lost_entries_read(const struct blx__files *files, const char *data_dir,
+	struct blx__lost_entries *ret_lost, blx_error *error)
 {
+	blx_error why = BLX_ERROR_INIT;
 	char *text = NULL;
+	int rv = blx__public_read(files, data_dir, NAME, &text, &why);
 
 	memset(ret_lost, 0, sizeof *ret_lost);
-	if (blx__public_read(files, data_dir, NAME, &text, NULL) != 0) {
-		return;
+	if (rv == BLX_ENOENT) {
+		return 0;
+	}
+	if (rv != 0) {
+		return blx__error_set(error, rv,
+			"%.170s; that file records writes which this directory has lost",
+			why.message);
 	}
 	for (const char *line = text; *line != '\0'; line += strspn(line, "\n")) {
 		take_line(line, ret_lost);
 		line += strcspn(line, "\n");
 	}
 	blx__private_free(text);
+	return 0;
 }
 
 int blx__lost_entries_write(const struct blx__files *files, const char *data_dir,

@@ -24,9 +24,10 @@ struct blx__lost_entries {
 	struct blx__lost_entry of[BLX__GROUPS_MAX];
 };
 
-/* A missing or unreadable file names no entry, and neither does a damaged line. */
-void blx__lost_entries_read(
-	const struct blx__files *files, const char *data_dir, struct blx__lost_entries *ret_lost);
+/* A missing file names no entry, and neither does a damaged line. An unreadable file is an error.
+ */
+int blx__lost_entries_read(const struct blx__files *files, const char *data_dir,
+	struct blx__lost_entries *ret_lost, blx_error *error);
 
 /* Replaces the file durably, or removes it if there is no entry. */
 int blx__lost_entries_write(const struct blx__files *files, const char *data_dir,

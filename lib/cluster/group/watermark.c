@@ -121,8 +121,9 @@ static void note_loss(struct blx__watermark *watermark, struct blx__group *group
 	} else if (is_lost_by_all(watermark, group, now.entry)) {
 		now.voters = 0;
 	}
-	watermark->is_lost_due |=
-		now.entry.index != kept->entry.index || now.voters != kept->voters;
+	watermark->is_lost_due |= now.entry.index != kept->entry.index ||
+				  now.voters != kept->voters ||
+				  (!watermark->is_busy && watermark->writes_lost);
 	*kept = now;
 }
 
@@ -244,8 +245,8 @@ static void write_run(struct blx__work *work)
 		file_write(watermark);
 	}
 	if (watermark->writes_lost) {
-		(void)blx__lost_entries_write(
-			info->env->files, info->data_dir, &watermark->new_lost, &watermark->error);
+		watermark->writes_lost = blx__lost_entries_write(info->env->files, info->data_dir,
+						 &watermark->new_lost, &watermark->error) != 0;
 	}
 }
 
@@ -256,10 +257,13 @@ static void on_written(struct blx__work *work)
 	watermark->is_busy = false;
 	if (watermark->error.code != 0 && !watermark->is_warned) {
 		watermark->is_warned = true;
-		blx__log(BLX__LOG_WARN, "node",
-			"%s: cannot write its watermark, and may not notice a lost or restored "
-			"data directory: %s",
-			watermark->system->info.identity->name, watermark->error.message);
+		blx__log(BLX__LOG_WARN, "node", "%s: %s: %s",
+			watermark->system->info.identity->name,
+			watermark->writes_lost ? "cannot record lost writes, and tries again"
+					       : "cannot write its watermark, and may not notice a "
+						 "lost or restored "
+						 "data directory",
+			watermark->error.message);
 	}
 }
 
@@ -294,9 +298,9 @@ bool blx__watermark_flush(struct blx__watermark *watermark)
 	if (is_due) {
 		bytes_fill(watermark);
 	}
-	watermark->writes_lost = watermark->is_lost_due;
-	if (watermark->writes_lost) {
+	if (watermark->is_lost_due) {
 		watermark->new_lost = watermark->lost;
+		watermark->writes_lost = true;
 	}
 	watermark->is_due = false;
 	watermark->is_lost_due = false;

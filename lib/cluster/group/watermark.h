@@ -55,9 +55,9 @@ struct blx__watermark {
 	struct blx__file *file; /* owned; NULL: not made yet */
 	bool is_foreign; /* the path had another kind of file, and is used only once it is free */
 	uint8_t bytes[BLX__WATERMARK_SIZE];
-	size_t len;                        /* of the bytes; 0: the file is not due */
-	struct blx__lost_entries new_lost; /* if writes_lost */
-	bool writes_lost;
+	size_t len; /* of the bytes; 0: the file is not due */
+	struct blx__lost_entries new_lost;
+	bool writes_lost; /* new_lost is not in the directory; it stays set after a failed write */
 	blx_error error;
 };
 

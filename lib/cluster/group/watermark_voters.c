@@ -113,9 +113,8 @@ static int check_lost(struct blx__watermark *watermark, unsigned number, blx_err
 int blx__watermark_check_voters(struct blx__watermark *watermark, blx_error *error)
 {
 	const struct blx__group_info *info = &watermark->system->info;
-	int rv = 0;
+	int rv = blx__lost_entries_read(info->env->files, info->data_dir, &watermark->lost, error);
 
-	blx__lost_entries_read(info->env->files, info->data_dir, &watermark->lost);
 	for (unsigned i = 0; rv == 0 && i < BLX__GROUPS_MAX; i++) {
 		rv = watermark->voters[i] != 0 ? check_group(watermark, i, error) : 0;
 	}

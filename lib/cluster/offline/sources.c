@@ -117,16 +117,18 @@ static void note_damages(struct blx__sources *sources, const struct blx__salvage
 	}
 }
 
-static void note_lost(struct blx__sources *sources, const struct blx__salvage_dir *dir)
+static int note_lost(
+	struct blx__sources *sources, const struct blx__salvage_dir *dir, blx_error *error)
 {
 	struct blx__lost_entries lost;
+	int rv = blx__lost_entries_read(dir->env->files, dir->path, &lost, error);
 
-	blx__lost_entries_read(dir->env->files, dir->path, &lost);
 	for (unsigned i = 0; i < BLX__GROUPS_MAX; i++) {
 		if (lost.of[i].entry.index > sources->groups[i].lost.index) {
 			sources->groups[i].lost = lost.of[i].entry;
 		}
 	}
+	return rv;
 }
 
 static int read_member(
@@ -147,7 +149,7 @@ static int read_member(
 	*member = (struct member){.path = dir->path, .identity = dir->identity};
 	sources->count++;
 	note_damages(sources, dir);
-	note_lost(sources, dir);
+	rv = rv != 0 ? rv : note_lost(sources, dir, error);
 	for (i = 0; rv == 0 && i < BLX__GROUPS_MAX; i++) {
 		rv = read_group(sources, member, dir, i, error);
 	}

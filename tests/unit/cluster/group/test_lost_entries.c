@@ -4,7 +4,9 @@
 #include "support/scratch.h"
 #include "support/test.h"
 
+#include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 static struct scratch scratch;
 static struct blx__lost_entries lost;
@@ -23,7 +25,7 @@ static unsigned read_and_count(void)
 {
 	unsigned count = 0;
 
-	blx__lost_entries_read(&blx__files_posix, scratch.dir, &lost);
+	cr_assert_eq(blx__lost_entries_read(&blx__files_posix, scratch.dir, &lost, NULL), 0);
 	for (size_t i = 0; i < BLX__GROUPS_MAX; i++) {
 		count += lost.of[i].entry.index != 0;
 	}
@@ -66,4 +68,15 @@ Test(lost_entries, a_damaged_line_hides_no_other, .init = begin, .fini = end)
 	cr_assert(lost.of[4].entry.term == 5 && lost.of[4].entry.index == 6);
 	cr_assert_eq(lost.of[4].voters, 7);
 	cr_assert(lost.of[5].entry.index == 9 && lost.of[5].voters == 0);
+}
+
+Test(lost_entries, an_unreadable_file_is_not_taken_for_none, .init = begin, .fini = end)
+{
+	blx_error error = BLX_ERROR_INIT;
+	char path[sizeof scratch.dir + sizeof "/lost-entries"];
+
+	(void)snprintf(path, sizeof path, "%s/lost-entries", scratch.dir);
+	cr_assert_eq(mkdir(path, 0700), 0);
+	cr_assert_neq(blx__lost_entries_read(&blx__files_posix, scratch.dir, &lost, &error), 0);
+	cr_assert_not_null(strstr(error.message, "lost-entries"), "%s", error.message);
 }
