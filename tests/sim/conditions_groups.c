@@ -109,21 +109,21 @@ static void note_leader(
 	quorum->conf_index = conf_index;
 }
 
-/* A leader that wakes between two updates may confirm a read with its majority, and then step down,
- * stop or be paused again before the next update. */
+/* A majority may come and go between two updates, so this counts what has arrived since. */
 static bool may_have_led(const struct sim_conditions *conditions, const struct sim_quorum *quorum)
 {
 	const struct sim_member *leader = quorum->last_leader;
 	unsigned heard = 0;
 
-	if (leader == NULL || quorum->last_wake_ns >= now_of(conditions)) {
+	if (leader == NULL) {
 		return false;
 	}
 	for (unsigned i = 0; i < conditions->cluster->count; i++) {
+		const struct sim_link *link = &conditions->cluster->net.links[i][leader->number];
+
 		heard += (quorum->last_voters >> i & 1) != 0 &&
-			 (i == leader->number ||
-				 sim_links_examine(conditions, i, leader->number).is !=
-					 SIM_HOST_SILENT);
+			 (i == leader->number ? quorum->last_wake_ns < now_of(conditions)
+					      : link->arrived_ns > conditions->updated_ns);
 	}
 	return 2 * heard > quorum->last_count;
 }

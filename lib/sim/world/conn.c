@@ -314,6 +314,7 @@ static void on_pipe_event(struct sim_event *event)
 		return; /* wakes again when the stream resumes */
 	}
 	conn->net->messages++;
+	sim_conn_link_to(conn, pipe->side)->arrived_ns = conn->net->world->now_ns;
 	arrive(stream, pipe, blx__container_of(pipe->chunks.next, struct chunk, link));
 	/* Callbacks only mark what ends; both ends are still as they were. */
 	sim_pipe_wake(pipe);

@@ -29,6 +29,7 @@ struct sim_link {
 	bool cut;
 	uint64_t latency_ns;
 	uint64_t jitter_ns;
+	uint64_t arrived_ns; /* when its receiver last took something from it; 0: never */
 };
 
 struct sim_net {
