@@ -5,7 +5,6 @@
 #include "cluster/member/impl.h"
 #include "meddler.h"
 #include "secrets.h"
-#include "store/record/service/host_id.h"
 #include "store/machine/shard/catalog.h"
 #include "store/record/cluster/failover_times.h"
 #include "store/record/service/address.h"
@@ -139,11 +138,10 @@ void sim_service_set_unit(struct blx__service *service, const char *name)
 	}
 }
 
-/* An address needs a long one. */
-static int64_t draw_stop_ms(struct blx__rng *rng, const struct blx__service *service)
+int64_t sim_draw_stop_ms(struct blx__rng *rng, bool has_address)
 {
 	return (int64_t)sim_spread(rng, 10, 200) +
-	       (service->address[0] != '\0' ? BLX__ADDRESS_STOP_MIN_MS - 10 : 0);
+	       (has_address ? BLX__ADDRESS_STOP_MIN_MS - 10 : 0);
 }
 
 /* Follows from the stop timeout, so that it takes no random number. Every third is none. */
@@ -179,7 +177,7 @@ static bool define(struct sim_operator *op, const struct sim_member *member, str
 		(void)snprintf(service->address, sizeof service->address, "10.0.0.%u/24",
 			50 + (unsigned)blx__rng_below(rng, 2));
 	}
-	service->stop_timeout = draw_stop_ms(rng, service);
+	service->stop_timeout = sim_draw_stop_ms(rng, service->address[0] != '\0');
 	service->fence_timeout = fence_ms_of(plan, service->stop_timeout);
 	service->failures_max = (int64_t)blx__rng_below(rng, 4);
 	service->shared =
@@ -218,7 +216,7 @@ static bool change_service(struct sim_operator *op, const char *name,
 	case 1:
 		return sim_call_on(call, SIM_SERVICE_RESTART, name);
 	case 2:
-		stop_ms = draw_stop_ms(rng, service);
+		stop_ms = sim_draw_stop_ms(rng, service->address[0] != '\0');
 		return sim_call_with_json(call, SIM_SERVICE_SET, name,
 			"{\"stop_timeout\": %d, \"fence_timeout\": %d}", (int)stop_ms,
 			(int)fence_ms_of(op->operators->cluster->plan, stop_ms));
@@ -261,8 +259,7 @@ bool sim_change_node(struct blx__rng *rng, const struct sim_member *member, cons
 {
 	struct blx__host *info = calloc(1, sizeof *info);
 	bool exists = sim_record_read(member, BLX_RECORD_HOST, name, info) != 0;
-	/* A restored cluster would wait again for a host that is confirmed to be off. */
-	bool is_out = info->draining || (info->evicted && info->member != BLX__MEMBER_RECOVERED);
+	bool is_out = info->draining || info->evicted;
 
 	free(info);
 	if (rng == NULL || blx__rng_below(rng, 2) == 0) {

@@ -60,6 +60,9 @@ bool sim_operators_done(struct sim_operators *operators, char *ret_why, size_t s
 /* Sets a lease and limits of health that are short enough for a run. */
 void sim_put_timing(struct blx__rng *rng, const struct sim_plan *plan, struct blx__txn *txn);
 
+/* Returns a stop timeout. An address needs a long one, because some hosts have a guard of 0.2. */
+int64_t sim_draw_stop_ms(struct blx__rng *rng, bool has_address);
+
 /* These return false if there is nothing to change. */
 /* Drains or evicts the node, or takes that back. rng NULL: only takes it back. */
 bool sim_change_node(struct blx__rng *rng, const struct sim_member *member, const char *name,

@@ -3,6 +3,7 @@
 
 #include "datasets.h"
 #include "meddler.h"
+#include "operators.h"
 #include "scenarios.h"
 #include "store/record/table/fields.h"
 
@@ -86,6 +87,7 @@ static void see_service(struct sim_overlap_service *service, const struct blx__i
 			      (unsigned)(is_wanted && record.seen != BLX_SERVICE_RUNNING) << START |
 			      (unsigned)(record.restart > record.restarted) << RESTART;
 	service->commands.pending &= service->unfinished;
+	service->has_address = record.address[0] != '\0';
 }
 
 static void see_node(struct sim_overlaps *overlaps, unsigned bit, const struct blx__item *item)
@@ -238,7 +240,7 @@ static bool choose_verb(struct sim_overlaps *overlaps, unsigned unit, struct sim
 	case REDEFINE:
 		return sim_call_with_json(call, SIM_SERVICE_SET, name,
 			"{\"stop_timeout\": %d, \"fence_timeout\": 0}",
-			(int)sim_spread(rng, 10, 200));
+			(int)sim_draw_stop_ms(rng, overlaps->services[unit].has_address));
 	default:
 		return sim_call_on(call, simple[verb], verb < MIGRATE ? node : name);
 	}

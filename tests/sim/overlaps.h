@@ -29,6 +29,7 @@ struct sim_overlap_service {
 	unsigned owner;
 	unsigned nodes;  /* its owner, and the node that has reported last */
 	unsigned target; /* of its last migration by an operator */
+	bool has_address;
 };
 
 struct sim_overlaps {
