@@ -28,10 +28,28 @@ static bool is_gap(const struct blx__group *group, uint64_t heard_ns, uint64_t n
 	       group->info.system->contact.woke_ns > heard_ns;
 }
 
-static void open_gap(struct blx__group *group, uint64_t heard_ns, uint64_t now_ns)
+/* Only the system group reads the clock of suspensions. It ticks before the others. */
+static uint64_t suspended_ns_of(const struct blx__group *group)
 {
+	const struct blx__group *system = group->info.system;
+
+	return system != NULL ? system->contact.suspended_ns : blx__suspended_ns(group->info.env);
+}
+
+void blx__contact_init(struct blx__group *group)
+{
+	group->contact.resumed_ns = blx__group_now_ns(group);
+	group->contact.ticked_ns = group->contact.resumed_ns;
+	group->contact.suspended_ns = suspended_ns_of(group);
+}
+
+static void open_gap(struct blx__group *group, uint64_t now_ns)
+{
+	uint64_t heard_ns = atomic_load(&group->heard_ns);
+
 	if (atomic_load(&group->contact.broken_ns) == 0) {
-		atomic_store(&group->contact.broken_ns, heard_ns);
+		atomic_store(&group->contact.broken_ns,
+			heard_ns != 0 ? heard_ns : group->contact.resumed_ns);
 	}
 	group->contact.resumed_ns = now_ns;
 	group->reads.is_round_due = true;
@@ -41,11 +59,9 @@ void blx__contact_note(struct blx__group *group, uint64_t now_ns)
 {
 	uint64_t heard_ns = atomic_load_explicit(&group->heard_ns, memory_order_relaxed);
 
-	if (is_gap(group, heard_ns, now_ns)) {
-		open_gap(group, heard_ns, now_ns);
-	} else if (heard_ns == 0 && !blx__group_is_leader(group)) {
-		/* The first heartbeat may have waited ever since the replica was opened. */
-		open_gap(group, group->contact.resumed_ns, now_ns);
+	/* The first heartbeat may have waited ever since the replica was opened. */
+	if (is_gap(group, heard_ns, now_ns) || (heard_ns == 0 && !blx__group_is_leader(group))) {
+		open_gap(group, now_ns);
 	}
 	/* A full barrier would wait for the cache miss at each sleeping replica. */
 	atomic_store_explicit(&group->heard_ns, now_ns, memory_order_release);
@@ -87,24 +103,21 @@ static uint64_t new_absence_ns(const struct blx__group *group, uint64_t suspende
 {
 	const struct blx__contact *contact = &group->contact;
 
-	return contact->ticked_ns != 0 && suspended_ns > contact->suspended_ns + pause_max_ns(group)
+	return suspended_ns > contact->suspended_ns + pause_max_ns(group)
 		       ? suspended_ns - contact->suspended_ns
 		       : 0;
 }
 
-/* Only the system group reads the clock of suspensions. It ticks before the others. */
 static void note_absence(struct blx__group *group)
 {
 	const struct blx__group *system = group->info.system;
 	struct blx__contact *contact = &group->contact;
-	uint64_t suspended_ns =
-		system != NULL ? system->contact.suspended_ns : blx__suspended_ns(group->info.env);
+	uint64_t suspended_ns = suspended_ns_of(group);
 	uint64_t absent_ns = new_absence_ns(group, suspended_ns);
-	uint64_t heard_ns = atomic_load(&group->heard_ns);
 	uint64_t now_ns = system != NULL ? system->contact.ticked_ns : blx__group_now_ns(group);
 
-	if (absent_ns != 0 && heard_ns != 0) {
-		open_gap(group, heard_ns, now_ns);
+	if (absent_ns != 0) {
+		open_gap(group, now_ns);
 		contact->absent_ns += absent_ns;
 		atomic_store(&contact->broken_ns,
 			earlier_by(atomic_load(&contact->broken_ns), absent_ns));

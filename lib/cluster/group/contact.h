@@ -19,18 +19,20 @@
 
 struct blx__group;
 
-/* Zeroed: the contact has no gap. */
 struct blx__contact {
 	/* ANY THREAD: the last contact before the first gap that no round has closed, less
 	 * absent_ns. 0: none. */
 	_Atomic uint64_t broken_ns;
-	uint64_t resumed_ns; /* the end of the last gap */
+	uint64_t resumed_ns; /* the end of the last gap, or the opening of the replica */
 
-	uint64_t ticked_ns;    /* 0: not yet */
+	uint64_t ticked_ns;    /* or opened */
 	uint64_t woke_ns;      /* only of the system group */
 	uint64_t suspended_ns; /* for how long the host was suspended in all, by the last tick */
 	uint64_t absent_ns;    /* the part of it that belongs to the open gap */
 };
+
+/* No message is older than the replica, so its opening counts as the first contact. */
+void blx__contact_init(struct blx__group *group);
 
 /* Notes a message of the leader, or that this leader has heard a majority. */
 void blx__contact_note(struct blx__group *group, uint64_t now_ns);

@@ -46,7 +46,7 @@ struct blx__group *blx__group_create(const struct blx__group_info *info)
 	blx__changes_init(&group->changes, group);
 	blx__joins_init(&group->joins, group);
 	blx__disk_init(&group->disk, group);
-	group->contact.resumed_ns = blx__group_now_ns(group);
+	blx__contact_init(group);
 	group->role = BLX__RAFT_STOPPED;
 	return group;
 }
