@@ -29,10 +29,28 @@ bool blx__scheduling_is_needed(const struct blx__shards *shards)
 	return has_records(tree, ":nodes") || has_records(tree, ":services");
 }
 
+/* A leader that lags hands over to the leader of that group, which thus sees the lag itself. */
+static bool is_seen_to_lag(const struct blx__shards *shards, uint64_t id)
+{
+	for (unsigned i = 1; shards->map != NULL && i < BLX__GROUPS_MAX; i++) {
+		const struct blx__replica *replica = blx__shards_replica(shards, i);
+
+		if (replica != NULL && blx__group_is_leader(replica->group) &&
+			id != blx__group_own_id(replica->group) &&
+			blx__raft_match(blx__group_raft(replica->group), id) <
+				replica->tend.marks.older &&
+			blx__shard_map_has_services(shards->map, i)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 bool blx__scheduling_bars(const struct blx__shards *shards, uint64_t id)
 {
-	return blx__peers_lacks_scheduler(blx__group_info(shards->system)->peers, id) &&
-	       blx__scheduling_is_needed(shards);
+	return (blx__peers_lacks_scheduler(blx__group_info(shards->system)->peers, id) &&
+		       blx__scheduling_is_needed(shards)) ||
+	       is_seen_to_lag(shards, id);
 }
 
 static bool can_succeed(struct blx__shards *shards, const struct blx__member *member)

@@ -30,7 +30,8 @@ struct blx__scheduling {
 /* Returns whether the cluster has nodes or services. */
 bool blx__scheduling_is_needed(const struct blx__shards *shards);
 
-/* Returns whether the member should not lead, because it lacks a scheduler that is needed. */
+/* Returns whether the member would hand leadership over again: it lacks a scheduler that is needed,
+ * or is behind in a group with services that this member leads. */
 bool blx__scheduling_bars(const struct blx__shards *shards, uint64_t id);
 
 /* Call at each tick of a member without a scheduler. */

@@ -266,6 +266,14 @@ static void set_setting(char **args)
 	must(blx_config_set(story.client, args[0], args[1], 0, NULL, &story.error));
 }
 
+static void set_zone(char **args)
+{
+	char path[64];
+
+	(void)snprintf(path, sizeof path, "/:zones/%s", args[0]);
+	must(blx_put(story.client, path, args[1], strlen(args[1]), NULL, NULL, &story.error));
+}
+
 static void shard(char **args)
 {
 	blx_shard_opts opts = BLX_SHARD_OPTS_INIT;
@@ -442,6 +450,7 @@ static void mend_links(char **args)
 
 static const struct script_command phrases[] = {
 	{"given the setting * is *", set_setting},
+	{"given * is in the zone *", set_zone},
 	{"given services are sharded", shard},
 	{"given the cluster was recovered", recover},
 	{"given web runs on * as *", run_on}, /* its definition, in JSON */
