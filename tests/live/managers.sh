@@ -108,18 +108,12 @@ for name in linked fifo; do
 done
 
 echo "-- no such manager on that host"
-# Only the fence ends it, and an election starts the fence again. So the fence must be short.
-expect 0 "" host_on 1 svc define none --manager user:12345 --stop-timeout 300ms -- /bin/sleep 60
+# No start was tried, so the stop needs neither that manager nor a fence.
+expect 0 "" host_on 1 svc define none --manager user:12345 -- /bin/sleep 60
 expect 6 "its service manager does not answer" host_on 1 --timeout 8s svc start none --wait
 expect 1 "its service manager does not answer" host_on 1 svc status none
-expect 6 "its service manager does not answer" host_on 1 --timeout 8s svc stop none --wait
 expect 5 "svc stop --wait" host_on 1 svc define none --manager user:$uid -- /bin/sleep 60
-node=$(field 1 none node)
-asked=$([ "$node" = n1 ] && echo 2 || echo 1)
-expect 0 "" host_on "$asked" failover "$node"
-expect 0 "" host_on "$asked" --timeout 40s svc stop none --wait
-expect 0 "" host_on "$asked" node undrain "$node"
-host_back "$(number "$node")"
+expect 0 "none: Stopped" host_on 1 --timeout 8s svc stop none --wait
 expect 0 "" host_on 1 svc rm none
 
 echo "-- a unit that runs already is taken into care, and goes on"
