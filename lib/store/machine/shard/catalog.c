@@ -271,6 +271,18 @@ static void leave_prefix(
 	}
 }
 
+/* Call before the tree takes a change of the system group. That change may be later than the freeze
+ * of a slot of the new prefix, so it must not raise the revision that all slots begin with. */
+static void follow_new_prefix(struct blx__catalog *catalog)
+{
+	struct blx__machine_inside inside = inside_of(catalog, BLX__SYSTEM_GROUP);
+	const struct blx__slice *slice = blx__holdings_services(inside.holdings);
+
+	if (slice != NULL && !blx__prefix_equal(&slice->prefix, &catalog->prefix)) {
+		leave_prefix(catalog, slice, inside.meta->revision);
+	}
+}
+
 /* A map changes the prefix without a revision, so each use of the tree begins with this. */
 static void follow(struct blx__catalog *catalog)
 {
@@ -303,8 +315,12 @@ static bool take(struct blx__catalog *catalog, unsigned group, uint64_t revision
 	const struct blx__machine_change *change)
 {
 	struct blx__item *item = change->new_item != NULL ? change->new_item : change->old_item;
-	unsigned slot = slot_of(catalog, item);
+	unsigned slot;
 
+	if (group == BLX__SYSTEM_GROUP) {
+		follow_new_prefix(catalog);
+	}
+	slot = slot_of(catalog, item);
 	if (group != (slot != BLX__SLOTS_MAX ? catalog->groups[slot] : BLX__SYSTEM_GROUP)) {
 		return false;
 	}

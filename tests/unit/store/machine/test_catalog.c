@@ -236,6 +236,35 @@ Test(catalog, slots_stay_confirmed_unless_a_snapshot_skips_their_move, .init = b
 	cr_assert(blx__catalog_is_whole(&catalog));
 }
 
+/* As at a restart, nothing asks the catalog while the system group replays its log. */
+Test(catalog, an_idle_group_gets_the_first_slot_of_a_second_rule, .init = begin, .fini = end)
+{
+	unsigned slot = blx__service_hash(name_of(0)) % 7;
+	struct blx__ledger_command move;
+
+	set_slots(4);
+	move_all(0, 1, 15);
+	move_all(1, 0, 15);
+	set_slots(0);
+	set_slots(7);
+	move = move_of(0, 1, (uint8_t)(1U << slot));
+	cr_assert_eq(move_step(&move, BLX__VERB_BEGIN), 0);
+	cr_assert_eq(move_step(&move, BLX__VERB_FREEZE), 0);
+	cr_assert_eq(move_step(&move, BLX__VERB_ARRIVE), 0);
+	for (unsigned i = 1; i < NAMES; i++) {
+		cr_assert(blx__service_hash(name_of(i)) % 7 == slot || write_next(i));
+	}
+	cr_assert_eq(move_step(&move, BLX__VERB_RELEASE), 0);
+
+	catch_up(0);
+	catch_up(1);
+
+	cr_assert_eq(slot_of(0).group, 1);
+	for (unsigned i = 0; i < NAMES; i++) {
+		cr_assert_eq(value_of(i), written[i]);
+	}
+}
+
 static unsigned below(unsigned limit)
 {
 	return (unsigned)rand_r(&seed) % limit;
