@@ -450,6 +450,7 @@ void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, 
 	}
 	if (entry != NULL) {
 		entry->inherited = true;
+		agent->units_due = true; /* another entry may have the unit */
 	} else if (agent->lacks_foreign && !service->shared) {
 		(void)blx__agent_ask(agent, tree, name); /* only an entry stops the unit */
 	}

@@ -153,7 +153,7 @@ static void settle_strays(struct blx__agent *agent, const struct blx__tree *tree
 	struct blx__agent_entry *entry;
 
 	blx__agent_foreach_awake (entry, agent) {
-		if (!entry->watching || has_stopped(entry)) {
+		if (!entry->loser && (!entry->watching || has_stopped(entry))) {
 			entry->stray = false;
 			entry->inherited = false;
 		}
@@ -253,6 +253,15 @@ static bool set_loser(struct blx__agent_entry *entry, const struct blx__agent_en
 	return true;
 }
 
+/* Only the winner watches the unit, so it has to stop what a removed service has left. */
+static void pass_inheritance(struct blx__agent_entry *loser, struct blx__agent_entry *winner)
+{
+	if (loser != winner && loser->inherited) {
+		winner->inherited = !winner->wish.owned && !winner->wish.receiving;
+		loser->inherited = false;
+	}
+}
+
 static bool settle_losers(struct blx__agent *agent)
 {
 	struct blx__agent_entry **list = blx__calloc(agent->index.awake_count + 1, sizeof *list);
@@ -277,6 +286,7 @@ static bool settle_losers(struct blx__agent *agent)
 			first = i;
 		}
 		agent->has_losers = agent->has_losers || first != i;
+		pass_inheritance(list[i], list[first]);
 		all = set_loser(list[i], first == i ? NULL : list[first]) && all;
 	}
 	blx__free(list);
