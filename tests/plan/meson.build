@@ -52,7 +52,7 @@ foreach name : [
     'restored-hold', 'restored-hold-early', 'restored-hosts', 'restored-shared-data',
     'restored-late-host', 'restored-newer-data', 'restored-stop', 'restored-vm',
     'restored-other-cluster', 'restored-no-host', 'restored-none',
-    'restored-failover', 'restored-maintenance', 'restored-migration', 'restored-node-record',
+    'restored-failover', 'restored-removal', 'restored-maintenance', 'restored-migration', 'restored-node-record',
     'copies', 'copies-drain', 'copies-each-node', 'copies-failing', 'copies-maintenance', 'copies-ports', 'copies-units',
     'reload', 'reload-crashes', 'reload-key', 'reload-parallel', 'reload-quota', 'reload-revert', 'reload-service',
     'reload-starting',

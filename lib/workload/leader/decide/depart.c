@@ -8,6 +8,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "workload/leader/decide/deciders.h"
+#include "workload/leader/decide/scene/recovery.h"
 #include "placement/reserve.h"
 #include "store/kv/path.h"
 #include "store/kv/txn_child.h"
@@ -200,11 +201,12 @@ static bool has_successor(const struct blx__scene *scene, const struct blx__scen
 	return scene->has_member != NULL && scene->has_member(node->name, scene->data);
 }
 
-/* The hosts of a recovered cluster join one by one, and their records have the labels. */
+/* The hosts of a recovered cluster join one by one, and their records have the labels. The wait for
+ * a host also needs its record. */
 static bool awaits_successor(const struct blx__scene *scene, const struct blx__scene_node *node)
 {
-	return scene->recovered && node->facts.member == BLX__MEMBER_RECOVERED &&
-	       !has_successor(scene, node);
+	return scene->recovered && !has_successor(scene, node) &&
+	       (node->facts.member == BLX__MEMBER_RECOVERED || blx__scene_awaits_node(scene, node));
 }
 
 /* Another member has the node's name. Gives it the record, with the settings that go by name. */

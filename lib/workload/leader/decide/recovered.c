@@ -21,8 +21,8 @@ static void describe_wait(const struct blx__scene *scene, char ret_text[BLX__DET
 		(void)snprintf(ret_text, BLX__DETAIL_MAX,
 			BLX__RESTORE_FENCE_TEXT
 			"; services wait for %s, which is given up; if that host runs: "
-			"blixard node undrain %s; if it is off: blixard node confirm-off",
-			node->name, node->name);
+			"blixard node undrain %s; if it is off: blixard node confirm-off %s",
+			node->name, node->name, node->name);
 	} else if (node->gone) {
 		(void)snprintf(ret_text, BLX__DETAIL_MAX,
 			BLX__RESTORE_FENCE_TEXT

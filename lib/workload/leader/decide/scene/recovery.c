@@ -8,52 +8,56 @@
 
 #include <string.h>
 
-static bool runs_units(const struct blx__scene *scene, const struct blx__scene_node *node)
+static bool has_member(const struct blx__scene *scene, const struct blx__scene_node *node)
 {
-	if (node->power.lacks_units) {
-		return false;
-	}
-	if (node->claimed && !node->gone) {
-		return node->lease_ms > 0;
+	return (node->claimed && !node->gone) ||
+	       (scene->has_member != NULL && scene->has_member(node->name, scene->data));
+}
+
+/* Whether it is a member now does not matter: a removal stops no unit that stays. */
+static bool is_host(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	if (node->facts.member == BLX__MEMBER_RECOVERED) {
+		return true;
 	}
 	/* A client may have written a record under the name of a member that is no host. */
-	return scene->has_member != NULL && scene->has_member(node->name, scene->data) &&
-	       (node->claimed || blx__recovery_may_have_host(scene->tree, node->name));
+	return !node->power.lacks_units &&
+	       (node->claimed ? node->lease_ms > 0
+			      : blx__recovery_may_have_host(scene->tree, node->name));
 }
 
 /* A host that has joined is not off, whatever was said of its predecessor. */
 static bool is_off(const struct blx__scene *scene, const struct blx__scene_node *node)
 {
 	return node->former_units_off &&
-	       !(node->facts.member == BLX__MEMBER_RECOVERED && runs_units(scene, node));
+	       !(node->facts.member == BLX__MEMBER_RECOVERED && has_member(scene, node));
 }
 
 /* Returns whether a report of the host's data is to be expected. */
 static bool reports(const struct blx__scene *scene, const struct blx__scene_node *node)
 {
-	return runs_units(scene, node) && !node->evicted &&
+	return has_member(scene, node) && is_host(scene, node) && !node->evicted &&
 	       !(is_off(scene, node) && node->health == BLX_HEALTH_FAILED);
 }
 
-/* The report of a former member stays until its node is handed over. */
 static bool read_leftovers(const struct blx__scene *scene, const struct blx__scene_node *node,
 	struct blx__leftovers *ret_leftovers)
 {
-	return !node->gone && blx__leftovers_read(scene->tree, node->name, ret_leftovers) == 0 &&
+	return blx__leftovers_read(scene->tree, node->name, ret_leftovers) == 0 &&
 	       (uint64_t)ret_leftovers->recovery == scene->recovery.revision;
 }
 
-/* A failover ends no wait, because no time ends a unit that stays. */
 static bool is_awaited(const struct blx__scene *scene, const struct blx__scene_node *node)
 {
 	struct blx__leftovers leftovers;
 
-	if (is_off(scene, node)) {
-		return false;
-	}
-	return node->facts.member == BLX__MEMBER_RECOVERED ||
-	       (runs_units(scene, node) &&
-		       (!read_leftovers(scene, node, &leftovers) || leftovers.has_units));
+	return is_host(scene, node) && !is_off(scene, node) &&
+	       (!read_leftovers(scene, node, &leftovers) || leftovers.has_units);
+}
+
+bool blx__scene_awaits_node(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	return scene->recovery.awaited != NULL && is_awaited(scene, node);
 }
 
 void blx__scene_recovery_update(struct blx__scene *scene)
@@ -101,7 +105,8 @@ const struct blx__scene_recovery *blx__scene_recovery(struct blx__scene *scene)
 	for (size_t i = 0; !recovery->is_known && i < scene->nodes_count; i++) {
 		const struct blx__scene_node *node = scene->nodes[i];
 		struct blx__leftovers leftovers;
-		bool is_unheard = read_leftovers(scene, node, &leftovers)
+		/* The report of a former member stays until its node is handed over. */
+		bool is_unheard = !node->gone && read_leftovers(scene, node, &leftovers)
 					  ? leftovers.stamps_count > 0 &&
 						    !add_stamps(scene, node->name, &leftovers)
 					  : reports(scene, node);

@@ -31,6 +31,10 @@ void blx__scene_recovery_update(struct blx__scene *scene);
 /* Returns scene->recovery with all its fields. */
 const struct blx__scene_recovery *blx__scene_recovery(struct blx__scene *scene);
 
+/* Returns whether a restored cluster waits for that host. Only its report that no former unit runs
+ * ends the wait, or the confirmation that it is off. */
+bool blx__scene_awaits_node(const struct blx__scene *scene, const struct blx__scene_node *node);
+
 /* Returns whether a host of the former cluster may run the service, whatever its record says. A
  * request to stop it has no outcome until then. */
 static inline bool blx__scene_doubts_stop(
