@@ -143,6 +143,8 @@ static const struct {
 				     "network to the leader."},
 	[LEASE_CLONE] = {"host-lease", "Its disk went back. If the host is a clone, switch it off. "
 				       "Otherwise it gets a lease by itself after the fence."},
+	[LEASE_GIVEN_UP] = {"host-lease", "An operator has given it up by a failover. To use it "
+					  "again, run \"blixard node undrain NODE\"."},
 	[NODE] = {"node", "Check that host. Its services move to other nodes, unless their data or "
 			  "their definition keeps them there. \"blixard ls\" shows what is down."},
 	[NODE_GONE] = {"node",

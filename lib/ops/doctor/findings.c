@@ -414,8 +414,12 @@ static void check_security(struct exam *exam, const char *name, const json_t *sc
 }
 
 /* Chooses the remedy for a host without a lease. */
-static enum check lease_check_of(const json_t *scrape, bool has_leader)
+static enum check lease_check_of(const json_t *node, const json_t *scrape, bool has_leader)
 {
+	if (json_is_true(json_object_get(node, "evicted")) &&
+		!json_is_true(json_object_get(node, "gone"))) {
+		return LEASE_GIVEN_UP;
+	}
 	if (blx__scrape_value(scrape, "disk_is_full") > 0) {
 		return LEASE_DISK_FULL;
 	}
@@ -447,7 +451,9 @@ static void check_progress(struct exam *exam, const char *name, const json_t *sc
 			"the replica of %s is outdated, so it answers no DNS queries", name);
 	}
 	if (blx__scrape_value(scrape, "host_lease_left_seconds") <= 0) {
-		blx__exam_add(exam, CRITICAL, lease_check_of(scrape, leader[0] != '\0'),
+		const json_t *node = json_object_get(json_object_get(exam->survey, "nodes"), name);
+
+		blx__exam_add(exam, CRITICAL, lease_check_of(node, scrape, leader[0] != '\0'),
 			"%s has no host lease: it cannot run exclusive services", name);
 	}
 }

@@ -641,6 +641,9 @@ Test(findings, the_remedy_for_a_lost_lease_follows_its_cause)
 	assert_advises(NO_LEASE("replica_is_outdated 1"), "host-lease", "must catch up");
 	assert_advises(NO_LEASE("disk_went_back 1"), "host-lease", "is a clone");
 	assert_advises(NO_LEASE("term 1"), "host-lease", "a guard that starts");
+	assert_advises(survey_with("b", "host_lease_left_seconds 0",
+			       "{'nodes': {'a': {}, 'b': {'evicted': true}}}"),
+		"host-lease", "\"blixard node undrain b\"");
 }
 
 #define GONE_B(fields) "'nodes': {'a': {}, 'b': {'gone': true" fields "}}"
