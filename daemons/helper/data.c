@@ -80,12 +80,12 @@ static int data_survey(struct data *data)
 }
 
 /* See units/data_gate.h. Without a request the gate checks nothing, but one with a former id would
- * refuse each start. */
+ * refuse each start. stamp NULL: the gate judges as for a first start. */
 static void leave_request(const struct data *data, json_t *stamp)
 {
 	const struct blx__data_claim *claim = &data->claim;
 	const char *unit = request_text(data->request, "unit");
-	json_t *request = json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:s*, s:O}", "verb", "survey",
+	json_t *request = json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:s*, s:O*}", "verb", "survey",
 		"service", claim->service, "node", claim->node, "unit", unit, "path", claim->path,
 		"kind", (int)claim->kind, "drbd", request_text(data->request, "drbd"), "stamp",
 		stamp);
@@ -111,6 +111,10 @@ static int stamp_if_passed(struct data *data, bool syncs)
 
 	if (rv != 0 || blx__data_judge(&data->claim, &data->dir) != BLX__DATA_PASSES) {
 		return rv;
+	}
+	/* The unit may run on without a stamp, and systemd may restart it. */
+	if (syncs && data->claim.stamp.id == 0) {
+		leave_request(data, NULL);
 	}
 	if (getrandom(&id, sizeof id, 0) != (ssize_t)sizeof id ||
 		(syncs && data->fd >= 0 && syncfs(data->fd) != 0)) {

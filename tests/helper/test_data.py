@@ -259,6 +259,16 @@ class Data(unittest.TestCase):
                         "--dir", self.etc, "--request", request], check=True, capture_output=True)
         self.assertEqual((self.file.stat().st_uid, self.file.stat().st_gid), (NOBODY, NOBODY))
 
+    def test_the_gate_checks_the_mount_of_a_unit_that_runs_without_a_stamp(self):
+        (self.etc / "fstab").write_text(f"/dev/sdb {self.disk} ext4 defaults 0 0\n")
+        self.mount()
+        subprocess.run(["mount", "-o", "remount,ro", self.disk], check=True)
+        self.fails("Read-only file system", verb="close")
+        request = (self.etc / "db.service").read_text()
+        self.assertEqual(self.ask(**json.loads(request))["refusal"], PASSES)
+        subprocess.run(["umount", self.disk], check=True)
+        self.assertEqual(self.ask(**json.loads(request))["refusal"], UNMOUNTED)
+
     def test_stamps_a_full_disk_but_not_one_that_is_read_only(self):
         self.mount("16k")
         self.stamp(node="a-long-name")
