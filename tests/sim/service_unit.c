@@ -417,6 +417,7 @@ void sim_unit_exit(struct sim_unit *unit)
 
 static void lose(struct sim_unit *unit)
 {
+	unit->port = 0; /* its variables are below /run */
 	sim_address_lose(unit);
 	sim_systemd_set_off(unit);
 }
