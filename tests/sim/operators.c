@@ -4,6 +4,7 @@
 #include "availability.h"
 #include "cluster/member/impl.h"
 #include "meddler.h"
+#include "scenarios.h"
 #include "secrets.h"
 #include "store/machine/shard/catalog.h"
 #include "store/record/cluster/failover_times.h"
@@ -362,6 +363,21 @@ bool sim_restore_nodes(const struct sim_member *member, struct sim_call *call)
 	return false;
 }
 
+/* A client that overwrites the record of a node also takes back the confirmation that it is off. */
+static bool confirm_absent_host(const struct sim_member *leader, struct sim_call *call)
+{
+	static struct blx__host node;
+
+	for (char name[] = "A"; sim_awaits_old_cluster(leader, true) && name[0] <= 'Z'; name[0]++) {
+		if (sim_record_read(leader, BLX_RECORD_HOST, name, &node) != 0 &&
+			!node.former_units_off &&
+			blx__group_member_id(leader->node->group, name) == 0) {
+			return sim_call_on(call, SIM_HOST_CONFIRM_OFF, name);
+		}
+	}
+	return false;
+}
+
 /* Forces a first start that waits for a node whose host may never return. */
 static bool force_start(struct sim_operators *operators, const struct sim_member *member,
 	unsigned unit, struct sim_call *call)
@@ -394,6 +410,9 @@ static bool repair(struct sim_operator *op, struct sim_call *call)
 
 	if (op != &operators->list[0] || leader == NULL || sim_operators_are_busy(operators)) {
 		return false;
+	}
+	if (confirm_absent_host(leader, call)) {
+		return true;
 	}
 	for (i = 0; i < SIM_SERVICES && sim_cluster_has_lost_host(operators->cluster); i++) {
 		if (force_start(operators, leader, i, call)) {
