@@ -256,14 +256,14 @@ static void on_written(struct blx__work *work)
 
 	watermark->is_busy = false;
 	if (watermark->error.code != 0 && !watermark->is_warned) {
+		const char *what = watermark->writes_lost
+					   ? "cannot record lost writes, and tries again"
+					   : "cannot write its watermark, and may not notice a "
+					     "lost or restored data directory";
+
 		watermark->is_warned = true;
 		blx__log(BLX__LOG_WARN, "node", "%s: %s: %s",
-			watermark->system->info.identity->name,
-			watermark->writes_lost ? "cannot record lost writes, and tries again"
-					       : "cannot write its watermark, and may not notice a "
-						 "lost or restored "
-						 "data directory",
-			watermark->error.message);
+			watermark->system->info.identity->name, what, watermark->error.message);
 	}
 }
 
