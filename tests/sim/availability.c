@@ -528,6 +528,10 @@ void sim_availability_see(struct sim_availability *judge, const struct blx__chan
 		return;
 	}
 	kind = blx__record_kind_of_key(blx__item_key(item), item->key_len, &key, &len);
+	if (kind == BLX_RECORD_MIGRATION &&
+		(change->old_item == NULL || change->new_item == NULL)) {
+		sim_colocation_see_migration(judge, item, change->new_item != NULL);
+	}
 	if (kind != BLX_RECORD_SERVICE && kind != BLX_RECORD_HOST) {
 		return;
 	}

@@ -99,8 +99,9 @@ struct sim_partner {
 	char name[BLX_NAME_SIZE];
 	char colocation[BLX_NAME_SIZE];
 	char owner[BLX_NAME_SIZE];
-	bool must_move;     /* it was reassigned, or has failed too often */
-	uint64_t moving_ns; /* when a record last said so */
+	bool must_move;      /* it was reassigned, or has failed too often */
+	uint64_t moving_ns;  /* when a record last said so */
+	unsigned migrations; /* of it, that have not ended */
 };
 
 /* From the settings and the plan. */
@@ -318,9 +319,13 @@ void sim_gap_note_host(const struct sim_availability *judge, struct sim_gap *gap
 void sim_colocation_see(struct sim_availability *judge, unsigned unit, const char *name,
 	const struct blx__service *after);
 
+/* Call when the record of a migration is made or removed. */
+void sim_colocation_see_migration(
+	struct sim_availability *judge, const struct blx__item *item, bool is_new);
+
 /* Returns the reason that a partner gives the service to leave the host. */
-enum sim_excuse sim_colocation_excuse_taking(
-	const struct sim_availability *judge, const struct sim_member *host, unsigned unit);
+enum sim_excuse sim_colocation_excuse_taking(const struct sim_availability *judge,
+	const struct sim_member *host, unsigned unit, const struct blx__service *service);
 
 /* Notes the partners in the service's gap, and takes the hosts out on which the service cannot run
  * with them. Returns why a partner lets the service wait. */

@@ -7,6 +7,7 @@
 
 #include "meddler.h"
 
+#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -35,10 +36,28 @@ void sim_colocation_see(struct sim_availability *judge, unsigned unit, const cha
 	partner->moving_ns = partner->must_move ? now_of(judge) : partner->moving_ns;
 }
 
+void sim_colocation_see_migration(
+	struct sim_availability *judge, const struct blx__item *item, bool is_new)
+{
+	json_t *record = json_loadb((const char *)blx__item_value(item), item->value_len, 0, NULL);
+	const char *name = json_string_value(json_object_get(record, "service"));
+
+	for (unsigned i = 0; name != NULL && i < SIM_UNITS; i++) {
+		struct sim_partner *partner = &judge->partners[i];
+
+		if (strcmp(partner->name, name) == 0 && (is_new || partner->migrations > 0)) {
+			partner->migrations =
+				is_new ? partner->migrations + 1 : partner->migrations - 1;
+		}
+	}
+	json_decref(record);
+}
+
 /* ---- no harm -------------------------------------------------------------------- */
 
-enum sim_excuse sim_colocation_excuse_taking(
-	const struct sim_availability *judge, const struct sim_member *host, unsigned unit)
+/* A migration begins by taking the partners that are not known to run. */
+enum sim_excuse sim_colocation_excuse_taking(const struct sim_availability *judge,
+	const struct sim_member *host, unsigned unit, const struct blx__service *service)
 {
 	for (unsigned i = 0; i < SIM_UNITS; i++) {
 		const struct sim_partner *partner = &judge->partners[i];
@@ -51,6 +70,7 @@ enum sim_excuse sim_colocation_excuse_taking(
 			return SIM_EXCUSE_JOINS_COLOCATION;
 		}
 		if (partner->must_move || partner->moving_ns == now_of(judge) ||
+			(partner->migrations > 0 && service->seen != BLX_SERVICE_RUNNING) ||
 			(unfit_ns != 0 &&
 				!sim_is_late(judge, unfit_ns, SIM_CARRIER_NS + SIM_REPORT_NS))) {
 			return SIM_EXCUSE_PARTNER_MOVES;

@@ -283,7 +283,7 @@ static enum sim_excuse excuse_by_state(const struct sim_availability *judge,
 	}
 	return is_recent(judge, instance->unfit_ns, SIM_CARRIER_NS + SIM_REPORT_NS)
 		       ? SIM_EXCUSE_UNFIT_HOST
-		       : sim_colocation_excuse_taking(judge, host, unit);
+		       : sim_colocation_excuse_taking(judge, host, unit, service);
 }
 
 static void judge_taking(struct sim_availability *judge, const struct sim_member *host,
