@@ -144,6 +144,13 @@ static void note_checked_start(struct sim_dataset *set, const struct sim_unit *u
 	set->may_need_operator = set->record.data_accepted[0] != '\0';
 }
 
+/* A start may be on its way to systemd when the data is declared. */
+static bool must_know_data(const struct sim_dataset *set)
+{
+	return set->was_declared && !set->is_first &&
+	       world_of(set)->now_ns > set->declared_ns + SIM_S;
+}
+
 void sim_data_see_start(const struct sim_unit *unit)
 {
 	struct sim_dataset *set = dataset_of(unit);
@@ -161,8 +168,7 @@ void sim_data_see_start(const struct sim_unit *unit)
 		return;
 	}
 	dir = sim_dataset_find(set, host);
-	/* A host may start a unit whose data is declared a moment later. */
-	if ((unit->parts.has_data || (set->was_declared && !set->is_first)) && !is_excused(set)) {
+	if ((unit->parts.has_data || must_know_data(set)) && !is_excused(set)) {
 		judge_late_writes(set, host);
 		judge_directory(set, host, dir);
 		note_checked_start(set, unit);

@@ -165,6 +165,7 @@ static void see_declaration(struct sim_dataset *set)
 		(set->all->cluster->restored_ns != 0 && set->kind == BLX__DATA_SHARED &&
 			sim_dataset_find(set, owner->number)->facts.file.id != 0);
 	set->was_declared = true;
+	set->declared_ns = set->all->cluster->world->now_ns;
 	set->is_undeclared = false;
 }
 

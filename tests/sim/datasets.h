@@ -86,6 +86,7 @@ struct sim_dataset {
 	struct blx__service record; /* the newest; zeroed: there is none */
 	unsigned accepted;          /* a bit for each host that an operator has ever accepted */
 	bool was_declared;
+	uint64_t declared_ns;
 
 	/* The cases that docs/operate/data.md says no host can tell. */
 	bool is_first;  /* it has not started since its data was declared */
