@@ -233,7 +233,7 @@ void blx__node_poll(struct blx__node *node)
 	view_update(node);
 	blx__group_publish_role(group);
 	if (changed) {
-		blx__forward_take_back(group);
+		blx__forward_take_back(group, node->shards.reports);
 		blx__node_wake_waiting(&node->system);
 		if (node->opts.on_change != NULL) {
 			node->opts.on_change(node->opts.data);

@@ -3,6 +3,7 @@
 
 #include "cluster/group/group.h"
 #include "cluster/group/version.h"
+#include "cluster/plan/report.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
@@ -158,19 +159,17 @@ void blx__forward_begin(struct blx__group *group, struct blx__request *request, 
 /* Returns whether the answer may never come although the connection is open. That is so if the
  * member no longer leads and is silent, like a paused process. A former leader that is not silent
  * answers by itself, and its answer is more precise than that of a retry. */
-static bool is_stuck(const struct blx__group *group, const struct forward *forward)
+static bool is_stuck(const struct blx__group *group, const struct forward *forward, uint64_t leader)
 {
 	uint64_t limit = blx__group_timeout_ns(group) / 2;
-	bool leads = forward->to == blx__group_info(group)->leader &&
-		     forward->request->group == blx__group_number(group);
 
-	return !leads && !blx__request_is_of_a_member(forward->request) &&
+	return forward->to != leader && !blx__request_is_of_a_member(forward->request) &&
 	       blx__group_now_ns(group) -
 			       blx__peers_heard_ns(blx__group_info(group)->peers, forward->to) >
 		       limit;
 }
 
-void blx__forward_take_back(struct blx__group *group)
+void blx__forward_take_back(struct blx__group *group, const struct blx__group_report *reports)
 {
 	struct blx__list *link;
 	struct blx__list *tmp;
@@ -178,10 +177,12 @@ void blx__forward_take_back(struct blx__group *group)
 	blx__list_foreach_safe (link, tmp, &blx__group_info(group)->desk->forwarded) {
 		struct blx__request *request = blx__container_of(link, struct blx__request, link);
 		struct forward *forward = request->place;
+		bool is_own = request->group == blx__group_number(group);
+		uint64_t leader =
+			is_own ? blx__group_info(group)->leader : reports[request->group].leader;
 
 		/* Without a new leader, the old one may still be the only one. */
-		if ((blx__group_has_leader(group) || request->group != blx__group_number(group)) &&
-			is_stuck(group, forward)) {
+		if ((blx__group_has_leader(group) || !is_own) && is_stuck(group, forward, leader)) {
 			forward->request = NULL; /* a late answer is ignored */
 			blx__group_defer(group, request);
 		}

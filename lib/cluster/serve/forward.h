@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 struct blx__group;
+struct blx__group_report;
 
 /* Forwards the request. Its state is then FORWARDED, or WAITING if the leader is not
  * connected. */
@@ -19,8 +20,8 @@ void blx__forward_begin(struct blx__group *group, struct blx__request *request, 
 
 /* Call when there is a new leader, and regularly if requests go to other groups. Requests that a
  * silent former leader has not answered are WAITING again. A retry is safe for the same reason as
- * after a lost connection. */
-void blx__forward_take_back(struct blx__group *group);
+ * after a lost connection. reports has the leader of each other group, by its number. */
+void blx__forward_take_back(struct blx__group *group, const struct blx__group_report *reports);
 
 /*
  * Forwards a request that a certain member must answer. Returns false if this is that member.

@@ -171,7 +171,7 @@ static void poll_replica(struct blx__replica *replica)
 		blx__group_publish_role(group);
 		atomic_store(&replica->is_readable,
 			blx__group_info(group)->caught_up && blx__group_is_voter(group));
-		blx__forward_take_back(group);
+		blx__forward_take_back(group, replica->shards->reports);
 		replica->shards->wake_waiting(replica);
 	}
 	blx__group_pump_reads(group);
@@ -282,7 +282,7 @@ void blx__shards_tick(struct blx__shards *shards)
 		tick_groups(shards);
 	}
 	blx__beat_tick(shards);
-	blx__forward_take_back(shards->system);
+	blx__forward_take_back(shards->system, shards->reports);
 }
 
 /* ---- other members ---------------------------------------------------------------- */
