@@ -201,24 +201,34 @@ static bool is_awaited(
 	       !entry->wish.is_suspended;
 }
 
-/* Returns whether the end of the lease could reset the host for this unit. */
-static bool risks_reset(const struct blx__agent_entry *entry)
+static bool needs_release(const struct blx__agent_entry *entry)
 {
 	const struct blx__unit_parts *parts = &entry->watch.parts;
 
 	return blx__data_risks_late_writes((enum blx__data_kind)parts->data_kind) &&
-	       !parts->allow_late_writes && !blx__agent_is_down(entry);
+	       !parts->allow_late_writes;
 }
 
-/* The time of a unit counts from the stop of its dependents. */
+/* Returns whether the end of the lease could reset the host for this unit. */
+static bool risks_reset(const struct blx__agent_entry *entry)
+{
+	return needs_release(entry) && !blx__agent_is_down(entry);
+}
+
+/* The time of a unit counts from the stop of its dependents. A release may outlast that time, so
+ * the slack for the report counts from its end. */
 static uint64_t deadline_of(
 	const struct blx__shutdown *shutdown, const struct blx__agent_entry *entry)
 {
 	uint64_t queued_ns = entry->next_stop.queued_ns;
+	uint64_t stop_ns = (queued_ns > shutdown->began_ns ? queued_ns : shutdown->began_ns) +
+			   blx__shutdown_limit_ns(blx__agent_planned_stop_ms(&entry->wish));
+	uint64_t report_ns = entry->state.changed_ns + BLX__SHUTDOWN_SLACK_NS;
 
-	return (queued_ns > shutdown->began_ns ? queued_ns : shutdown->began_ns) +
-	       blx__shutdown_limit_ns(blx__agent_planned_stop_ms(&entry->wish)) +
-	       (risks_reset(entry) ? BLX__RELEASE_NS : 0);
+	if (risks_reset(entry)) {
+		return stop_ns + BLX__RELEASE_NS;
+	}
+	return needs_release(entry) && report_ns > stop_ns ? report_ns : stop_ns;
 }
 
 /* The services that wait for this host. */

@@ -281,6 +281,28 @@ Test(stop_of_member, it_keeps_the_lease_for_five_minutes_if_its_end_could_reset_
 	cr_assert_not(waits_after(7));
 }
 
+/* The agent makes no pass, so it reports nothing. */
+static bool waits_without_report_after(unsigned seconds)
+{
+	const struct blx__shutdown_view view = {.can_announce = true, .has_leader = true};
+
+	fleet.now_ns += seconds * FLEET_S;
+	host.agent.lease_until_ns = fleet.now_ns + FLEET_S;
+	blx__shutdown_step(&handover, &view);
+	return blx__shutdown_delays_stop(&handover, fleet.now_ns);
+}
+
+Test(stop_of_member, a_slow_release_leaves_time_for_its_report)
+{
+	run("", BLX_UNIT_INACTIVE);
+	fake.unit->parts.data_kind = BLX__DATA_DRBD;
+	tell(fake.target, BLX_UNIT_INACTIVE, true);
+	cr_assert(waits_after(100));
+	tell(fake.unit, BLX_UNIT_INACTIVE, false);
+	cr_assert(waits_without_report_after(9));
+	cr_assert_not(waits_without_report_after(2));
+}
+
 static void stop_with_job(const char *sub)
 {
 	blx_unit_status status = {.size = sizeof status, .active = BLX_UNIT_DEACTIVATING, .job = 1};
