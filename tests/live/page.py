@@ -83,12 +83,16 @@ subprocess.run([os.environ["BLIXARD"], "--socket", DIR / "h1/sock", "kv", "rm", 
 shows("<img>", "Events")
 
 print("-- the keyboard reaches the panels, and a screen reader finds their names")
-for _ in range(4):
+unreached = {"Members", "Nodes", "Services", "Events"}
+for _ in range(100):  # the links in the panels are stops too, and their number varies
     browser.type(TAB)
-focus = browser.value("document.activeElement.ariaLabel")
+    unreached.discard(browser.value("document.activeElement.ariaLabel"))
+    if not unreached:
+        break
+assert not unreached, unreached
 roles = {(node["role"]["value"], node.get("name", {}).get("value"))
          for node in browser.tool("Accessibility.getFullAXTree")["nodes"]}
-assert {("region", focus), ("table", "Members"), ("columnheader", "STATE")} <= roles, roles
+assert {("region", "Members"), ("table", "Members"), ("columnheader", "STATE")} <= roles, roles
 
 print("-- a migration")
 (DIR / "hold").touch()
