@@ -27,6 +27,8 @@ SKIPPED = {
     **dict.fromkeys(("blx_program_digest", "blx_program_upload"),
                     "needs files; tests/unit/workload/api/test_program.c does it"),
     "blx_allocator_set": "before anything else only",
+    **dict.fromkeys(("blx_log_set", "blx_log_fields_set"),
+                    "before the first member only; tests/unit/client/api/test_log.c does it"),
     "blx_malloc": "needs no member; tests/abi/allocator.c does it",
     "blx_units_open": "waits 5 s for a bus that is not there",
     "blx_allow_list_check": "needs no member; tests/unit/systemd/units/test_allow_check.c does it",
