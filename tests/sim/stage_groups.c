@@ -157,6 +157,13 @@ bool sim_stage_query_group(struct sim_stage *stage, const char *query,
 		stage->group_term = term;
 		return true;
 	}
+	if (strcmp(query, "moves") == 0) {
+		(void)snprintf(stage->answer, stage->answer_size, "%s",
+			shards->map == NULL || shards->map->move.id == 0       ? "none"
+			: shards->reports[number].done >= shards->map->move.id ? "done"
+									       : "pending");
+		return true;
+	}
 	if (strcmp(query, "wanted") == 0) {
 		set = shards->map != NULL ? shards->map->groups[number].wanted : set;
 	} else if (strcmp(query, "leavers") == 0) {

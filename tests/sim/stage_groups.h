@@ -18,6 +18,7 @@ void sim_stage_describe_replica(
  * replica, as "wanted" by its map, or as "reported" by the leader. "leavers" are those of
  * the map, for any group. "led" counts the groups from 1 to number that this member leads.
  * "elections" counts the terms that have begun since that query was last made.
+ * "moves" says whether the group has reported the map's move as "done", or it is "pending".
  * False: no such query. */
 bool sim_stage_query_group(struct sim_stage *stage, const char *query,
 	const struct sim_member *member, unsigned number);
