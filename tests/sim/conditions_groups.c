@@ -304,7 +304,9 @@ struct sim_shard_condition sim_shard_examine(
 	if (map == NULL || blx__key_child(of->what, of->dir, name, &key, NULL) != 0) {
 		return is;
 	}
-	group = blx__shard_map_group(map, key.bytes, key.len, false);
+	/* The target of a move serves the slot from its arrival on, whatever the map says. */
+	group = blx__shard_map_group(map, key.bytes, key.len,
+		conditions->leader->node->shards.reports[map->move.to].done >= map->move.id);
 	leader = conditions->groups[group].leader;
 	is = group_examine(conditions, group, host);
 	if (leader != NULL && !holds(leader, group, &key)) {
