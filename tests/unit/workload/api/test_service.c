@@ -355,7 +355,11 @@ Test(service, in_a_maintenance_a_start_tells_of_the_failure, .init = begin, .fin
 {
 	blx_service_opts opts = BLX_SERVICE_OPTS_INIT;
 
+	own_node(); /* or the leader replaces the detail by a note on the silent host */
 	has_failed();
+	(void)strcpy(service.owner, "a");
+	(void)strcpy(service.node, "a");
+	(void)strcpy(service.seen_node, "a");
 	service.maintenance = 1;
 	put("web");
 	opts.wait = 1;
