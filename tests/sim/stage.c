@@ -93,7 +93,8 @@ static void on_done(struct blx__request *request, const struct blx__response *re
 	call->outcome = response->outcome;
 	if (response->code == 0 && request->op == BLX__OP_GET &&
 		blx__got_get(response->body, response->body_len, &got) == 0) {
-		call->value = sim_value_parse(got.value, got.value_len);
+		call->value = got.value_len == 1 ? (uint32_t)(got.value[0] - '0') /* from "set" */
+						 : sim_value_parse(got.value, got.value_len);
 	}
 	if (response->code == 0 && request->op == BLX__OP_HEALTH) {
 		call->value = names_leader(call->stage, response);
@@ -668,6 +669,17 @@ static bool do_set(struct sim_stage *stage, char **words)
 	       ask_and_wait(stage, member, BLX__OP_WRITE, &body);
 }
 
+/* read MEMBER PATH: a linearizable read of a digit from "set" */
+static bool do_read(struct sim_stage *stage, char **words)
+{
+	struct sim_member *member = member_of(stage, words[1]);
+	struct blx__buf body;
+
+	blx__buf_init(&body);
+	return is_there(stage, member) && sim_stage_encode_get(words[2], &body) &&
+	       ask_and_wait(stage, member, BLX__OP_GET, &body);
+}
+
 /* step MEMBER PATH PATH: its deciders put both in one transaction */
 static bool do_step(struct sim_stage *stage, char **words)
 {
@@ -776,7 +788,8 @@ static const struct sim_stage_verb verbs[] = {{"run", 2, do_run}, {"log", 2, do_
 	{"margin", 2, do_margin}, {"roomy", 1, do_roomy}, {"both", 4, do_both},
 	{"decisions", 2, do_decisions}, {"health", 2, do_health}, {"step", 4, do_step},
 	{"timeout", 2, do_timeout}, {"group", 4, do_group}, {"result", 1, do_result},
-	{"watch", 4, do_watch}, {"force", 3, do_force}, {"leaving", 2, do_leaving}, {0}};
+	{"watch", 4, do_watch}, {"force", 3, do_force}, {"leaving", 2, do_leaving},
+	{"read", 3, do_read}, {0}};
 
 static bool dispatch(struct sim_stage *stage, char **words, size_t count)
 {

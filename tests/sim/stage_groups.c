@@ -40,6 +40,18 @@ bool sim_stage_encode_put(
 	return is_valid;
 }
 
+bool sim_stage_encode_get(const char *path, struct blx__buf *body)
+{
+	uint8_t key[BLX__KEY_LEN_MAX];
+	struct blx__get get = {.fresh.mode = BLX__FRESH_CONFIRMED, .key = key};
+
+	if (blx__path_parse(path, strlen(path), key, &get.key_len, NULL, NULL) != 0) {
+		return false;
+	}
+	blx__get_put(body, &get);
+	return true;
+}
+
 void sim_stage_describe_replica(
 	const struct sim_member *member, unsigned number, char *ret_text, size_t size)
 {

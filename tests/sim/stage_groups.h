@@ -10,6 +10,9 @@
 bool sim_stage_encode_put(
 	const char *path, const char *value, const char *other, struct blx__buf *body);
 
+/* Appends a linearizable get of the path. False: it is invalid. */
+bool sim_stage_encode_get(const char *path, struct blx__buf *body);
+
 /* Describes the member's replica of the group. */
 void sim_stage_describe_replica(
 	const struct sim_member *member, unsigned number, char *ret_text, size_t size);

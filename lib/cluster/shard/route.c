@@ -161,14 +161,14 @@ static bool may_write_ahead(const struct blx__shards *shards)
 	       blx__group_inside(shards->system).holdings->arrived >= move->id;
 }
 
-/* Returns whether a write goes to the target of the move. Once that has the slots, the source is
- * not asked: it may have lost its majority before the map could follow. */
-static bool writes_ahead(const struct blx__shards *shards, const struct blx__request *request)
+/* Returns whether the request goes to the target of the move. Once that has the slots, the source
+ * is not asked: it may have lost its majority before the map could follow. */
+static bool goes_ahead(const struct blx__shards *shards, const struct blx__request *request)
 {
 	const struct blx__slot_move *move = &shards->map->move;
 
 	return (shards->reports[move->to].done >= move->id || request->moves % 2 != 0) &&
-	       may_write_ahead(shards);
+	       (request->op != BLX__OP_WRITE || may_write_ahead(shards));
 }
 
 /* Returns whether the write of a learner needs several groups, and has been taken over. Otherwise
@@ -182,7 +182,7 @@ static bool takes_delegated(struct blx__shards *shards, struct blx__request *req
 		request->subject.kind == BLX__SUBJECT_MEMBER) {
 		return false;
 	}
-	choice.is_ahead = writes_ahead(shards, request);
+	choice.is_ahead = goes_ahead(shards, request);
 	if (group_of_write(request, &choice) != NO_GROUP) {
 		return false;
 	}
@@ -204,7 +204,7 @@ static unsigned choose_for_deciders(struct blx__shards *shards, struct blx__requ
 		return NO_GROUP;
 	}
 	if (shards->map != NULL) {
-		choice.is_ahead = writes_ahead(shards, request);
+		choice.is_ahead = goes_ahead(shards, request);
 		group = group_of_write(request, &choice);
 	}
 	replica = group != NO_GROUP ? blx__shards_replica(shards, group) : NULL;
@@ -228,14 +228,13 @@ static unsigned choose_for_deciders(struct blx__shards *shards, struct blx__requ
 static unsigned choose(struct blx__shards *shards, struct blx__request *request)
 {
 	struct choice choice = {.map = shards->map,
-		.is_ahead = request->moves % 2 != 0,
+		.is_ahead = shards->map != NULL && goes_ahead(shards, request),
 		.group = NO_GROUP,
 		.backlog = request->backlog};
 	unsigned group;
 
 	switch (shards->map != NULL ? request->op : 0) {
 	case BLX__OP_WRITE:
-		choice.is_ahead = writes_ahead(shards, request);
 		group = group_of_write(request, &choice);
 		request->flags &= (uint8_t)~BLX__CALL_DELEGATED;
 		if (group == NO_GROUP && !blx__group_is_voter(shards->system)) {

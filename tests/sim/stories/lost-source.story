@@ -1,5 +1,5 @@
 # The source of a move loses its majority after the target has taken the slot, and before it has
-# released it. So the map keeps naming the source, and writes must still reach the target.
+# released it. So the map keeps naming the source, and reads and writes must still reach the target.
 
 > members 3
 > lead A
@@ -24,5 +24,9 @@ ok
 > run 5000
 > group moves B 2
 pending
+> read B /data/key
+1
 > set B /data/key 2
 ok
+> read C /data/key
+2
