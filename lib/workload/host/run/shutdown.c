@@ -201,22 +201,17 @@ static bool is_awaited(
 	       !entry->wish.is_suspended;
 }
 
-static bool needs_release(const struct blx__agent_entry *entry)
+/* Returns whether the end of the lease could reset the host for this unit. */
+static bool risks_reset(const struct blx__agent_entry *entry)
 {
 	const struct blx__unit_parts *parts = &entry->watch.parts;
 
 	return blx__data_risks_late_writes((enum blx__data_kind)parts->data_kind) &&
-	       !parts->allow_late_writes;
+	       !parts->allow_late_writes && !blx__agent_is_down(entry);
 }
 
-/* Returns whether the end of the lease could reset the host for this unit. */
-static bool risks_reset(const struct blx__agent_entry *entry)
-{
-	return needs_release(entry) && !blx__agent_is_down(entry);
-}
-
-/* The time of a unit counts from the stop of its dependents. A release may outlast that time, so
- * the slack for the report counts from its end. */
+/* The time of a unit counts from the stop of its dependents. However late it is down, the
+ * slack for the report counts from then. */
 static uint64_t deadline_of(
 	const struct blx__shutdown *shutdown, const struct blx__agent_entry *entry)
 {
@@ -228,7 +223,7 @@ static uint64_t deadline_of(
 	if (risks_reset(entry)) {
 		return stop_ns + BLX__RELEASE_NS;
 	}
-	return needs_release(entry) && report_ns > stop_ns ? report_ns : stop_ns;
+	return blx__agent_is_down(entry) && report_ns > stop_ns ? report_ns : stop_ns;
 }
 
 /* The services that wait for this host. */

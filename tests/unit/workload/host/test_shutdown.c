@@ -303,6 +303,16 @@ Test(stop_of_member, a_slow_release_leaves_time_for_its_report)
 	cr_assert_not(waits_without_report_after(2));
 }
 
+Test(stop_of_member, a_stop_just_before_the_limit_leaves_time_for_its_report)
+{
+	run("", BLX_UNIT_INACTIVE);
+	tell(fake.target, BLX_UNIT_INACTIVE, true);
+	cr_assert(waits_after(19));
+	tell(fake.unit, BLX_UNIT_INACTIVE, false);
+	cr_assert(waits_without_report_after(9));
+	cr_assert_not(waits_without_report_after(2));
+}
+
 static void stop_with_job(const char *sub)
 {
 	blx_unit_status status = {.size = sizeof status, .active = BLX_UNIT_DEACTIVATING, .job = 1};
