@@ -323,16 +323,18 @@ Test(service, a_start_forgets_why_there_was_no_place_before, .init = begin, .fin
 	blx_watch_free(watch);
 }
 
+/* The node needs a record, or the leader replaces the detail by a note on the silent host. */
 static void has_failed(void)
 {
+	own_node();
 	define("web");
 	get("web");
 	service.wanted = BLX_SERVICE_RUNNING;
 	service.seen = service.state = BLX_SERVICE_FAILED;
 	service.epoch = 1;
-	(void)strcpy(service.owner, "n1");
-	(void)strcpy(service.node, "n1");
-	(void)strcpy(service.seen_node, "n1");
+	(void)strcpy(service.owner, "a");
+	(void)strcpy(service.node, "a");
+	(void)strcpy(service.seen_node, "a");
 	(void)strcpy(service.detail, "start web.service: it failed: exit-code");
 	service.failures = 3;
 	put("web");
@@ -355,11 +357,7 @@ Test(service, in_a_maintenance_a_start_tells_of_the_failure, .init = begin, .fin
 {
 	blx_service_opts opts = BLX_SERVICE_OPTS_INIT;
 
-	own_node(); /* or the leader replaces the detail by a note on the silent host */
 	has_failed();
-	(void)strcpy(service.owner, "a");
-	(void)strcpy(service.node, "a");
-	(void)strcpy(service.seen_node, "a");
 	service.maintenance = 1;
 	put("web");
 	opts.wait = 1;
