@@ -68,7 +68,7 @@ def start_all(bench: Any, hosts: Hosts, title: str) -> None:
     path, leader = hosts.path("services.json"), hosts.leader()
     with open(path, "w", encoding="utf-8") as file:
         json.dump({"services": {
-            f"app{number}": {"command": ["/opt/app/serve"], "wanted": "running", "memory": 1}
+            f"app{number}": {"command": ["/opt/app/serve"], "wanted": "running", "memory": "1MiB"}
             for number in range(bench.services)}}, file)
     cpu_us, leader_cpu_us, began = hosts.cpu_us(), hosts.cpu_us(leader), time.monotonic()
     hosts.on(leader, "--timeout", f"{WAIT_S}s", "apply", "-f", path)
