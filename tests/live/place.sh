@@ -9,12 +9,12 @@ for name in "${names[@]}"; do member "$name"; done
 for name in "${names[@]}"; do ready "$name"; done
 
 echo "-- records"
-# These nodes have no members, so the leader never hears them.
+# These nodes have no members, so the leader never hears them, and nobody renews their leases.
 on a config set health.failed_after 10m >/dev/null
 on a config set health.degraded_after 10m >/dev/null
 for node in n1 n2 n3; do
 	on a kv put "/:nodes/$node" \
-		"{\"status\":\"Active\",\"cpu\":4000,\"memory\":8192,\"lease\":10000,\"labels\":{\"disk\":\"${node/n1/ssd}\"},\"zone\":\"z${node#n}\"}" \
+		"{\"status\":\"Active\",\"cpu\":4000,\"memory\":8192,\"lease\":600000,\"labels\":{\"disk\":\"${node/n1/ssd}\"},\"zone\":\"z${node#n}\"}" \
 		>/dev/null
 done
 expect 2 '"cpu" must be an integer' on a kv put /:nodes/n4 '{"cpu":"many"}'

@@ -346,3 +346,15 @@ void one_own_put(struct one *one, const char *path, const char *value)
 	cr_assert_eq(one_own_ask(one, blx_node_client(one->node), path, value), 0, "%s",
 		one->error.message);
 }
+
+void one_add_node(struct one *one, const char *name, const char *fields)
+{
+	char path[ONE_PATH_SIZE];
+	char record[256];
+
+	(void)one_put(one, "/:config/health.failed_after", "60m");
+	(void)one_put(one, "/:config/health.degraded_after", "60m");
+	(void)snprintf(path, sizeof path, "/:nodes/%s", name);
+	(void)snprintf(record, sizeof record, "{\"lease\":3600000,%s}", fields);
+	one_own_put(one, path, record);
+}

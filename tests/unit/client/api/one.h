@@ -87,6 +87,9 @@ const char *one_path_in(struct one *one, const char *prefix, unsigned group, uns
 
 /* As the member itself does, whatever rules there are for clients. */
 void one_own_put(struct one *one, const char *path, const char *value);
+/* Adds a node that no agent keeps alive. The leader relies on it for longer than any test runs.
+ * fields: as in JSON, without the braces and the lease. */
+void one_add_node(struct one *one, const char *name, const char *fields);
 /* Sends a transaction as a member's own. Returns its code. */
 int one_own_txn(struct one *one, blx_client *client, const struct blx__txn *txn);
 /* Asks for that by a handle; its code. */

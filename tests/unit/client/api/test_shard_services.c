@@ -28,7 +28,7 @@ static void shard(void)
 static void begin(void)
 {
 	one_init(&one, false);
-	(void)one_put(&one, "/:nodes/n", "{\"cpu\":1000,\"memory\":1000,\"lease\":10000}");
+	one_add_node(&one, "n", "\"cpu\":1000,\"memory\":1000");
 }
 
 static void end(void)

@@ -145,7 +145,7 @@ Test(texts, no_place_and_no_reservation_say_so, .init = begin, .fini = end)
 	request.cpu = 1000;
 	begins("reserve", blx_reserve(one.client, &request, lease, ONE_LONG_MS, node, &one.error),
 		BLX_ENOPLACE, "No suitable nodes available");
-	(void)one_put(&one, "/:nodes/n", "{\"cpu\":4000,\"memory\":4000,\"lease\":10000}");
+	one_add_node(&one, "n", "\"cpu\":4000,\"memory\":4000");
 	cr_assert_eq(blx_reserve(one.client, &request, lease, ONE_LONG_MS, node, &one.error), 0,
 		"%s", one.error.message);
 	begins("reserve", blx_reserve(one.client, &request, lease, ONE_LONG_MS, node, &one.error),

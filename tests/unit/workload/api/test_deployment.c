@@ -200,12 +200,8 @@ Test(deployment, copies_of_a_workload_are_exclusive_and_belong_to_the_leader)
 {
 	blx_record *copy;
 
-	(void)one_put(&one, "/:config/health.failed_after", "60m");
-	(void)one_put(&one, "/:config/health.degraded_after", "60m");
-	one_own_put(&one, "/:nodes/a",
-		quoted("{'status':'Active','health':'Healthy','lease':60000,'member':1,'"
-		       "drivers':['"
-		       "q']}"));
+	one_add_node(&one, "a",
+		quoted("'status':'Active','health':'Healthy','member':1,'drivers':['q']"));
 	one_says(&one, define("app", "{'copies': 2, 'manager': 'driver:q', 'command': ['x']}"), 0,
 		"");
 	one_wait_for(&one, "/:services/app.2", "\"owner\":\"a\"");

@@ -228,10 +228,7 @@ Test(kinds, only_a_record_in_place_of_a_stopped_vm_is_forbidden)
 	one_says(&one, define(SERVICE, "vm", "'cpu': 2", NULL), BLX_EPERM, "a VM has");
 	one_says(&one, plan(SERVICE, "vm", "'cpu': 2", NULL), BLX_ECONFLICT, "a VM has");
 
-	(void)one_put(&one, "/:config/health.failed_after", "60m");
-	(void)one_put(&one, "/:config/health.degraded_after", "60m");
-	one_own_put(&one, "/:nodes/a",
-		quoted("{'status':'Active','health':'Healthy','cpu':9,'lease':60000,'member':1}"));
+	one_add_node(&one, "a", quoted("'status':'Active','health':'Healthy','cpu':9,'member':1"));
 	one_says(&one, blx_vm_start(one.client, "vm", &start, &one.error), 0, "");
 	one_wait_for(&one, "/:services/vm", "\"owner\"");
 	one_says(&one, define(SERVICE, "vm", "'cpu': 2", NULL), BLX_ECONFLICT, "a VM has");

@@ -12,13 +12,10 @@
 
 static void add_node(const char *name, int cpu, int memory)
 {
-	char path[80];
-	char json[80];
+	char fields[80];
 
-	(void)snprintf(path, sizeof path, "/:nodes/%s", name);
-	(void)snprintf(
-		json, sizeof json, "{\"cpu\":%d,\"memory\":%d,\"lease\":10000}", cpu, memory);
-	(void)one_put(&one, path, json);
+	(void)snprintf(fields, sizeof fields, "\"cpu\":%d,\"memory\":%d", cpu, memory);
+	one_add_node(&one, name, fields);
 }
 
 static uint64_t lease(uint32_t ttl_ms)

@@ -18,11 +18,8 @@ static void begin(void)
 	one_init(&one, true);
 	opts = (blx_vm_opts)BLX_VM_OPTS_INIT;
 	opts.timeout_ms = ONE_LONG_MS;
-	(void)one_put(&one, "/:config/health.failed_after", "60m");
-	(void)one_put(&one, "/:config/health.degraded_after", "60m");
-	one_own_put(&one, "/:nodes/a",
-		"{\"status\":\"Active\",\"health\":\"Healthy\",\"cpu\":9,\"memory\":9,\"lease\":"
-		"60000,\"member\":1}");
+	one_add_node(&one, "a",
+		"\"status\":\"Active\",\"health\":\"Healthy\",\"cpu\":9,\"memory\":9,\"member\":1");
 	(void)one_put(&one, "/:pools/lan",
 		"{\"kind\":\"ip\",\"first\":\"fd00::1/64\",\"last\":\"fd00::2\"}");
 }
