@@ -476,7 +476,7 @@ foreach name : ['remove-needed-voter', 'remove-while-founding', 'remove-while-gr
   test('sim-story-' + name + '-v5', blixard_sim, args: args, suite: 'sim')
   test('sim-finds-story-' + name, blixard_sim, args: ['--mutate', 'story:' + name] + args, suite: 'sim')
 endforeach
-foreach name : ['leave-after-upgrade', 'version-lags']
+foreach name : ['leave-after-upgrade', 'version-lags', 'version-lags-unconnected', 'version-refused']
   test('sim-story-' + name, blixard_sim, args: ['--upgrade', '--story', files('stories/' + name + '.story')],
     suite: 'sim')
 endforeach

@@ -136,8 +136,8 @@ void blx__group_propose(struct blx__group *group, struct blx__request *request)
 	}
 	blx__error_clear(&why);
 	rv = blx__vet_write(group, request, &why);
-	if (rv == BLX_EVERSION && blx__group_version_is_due(group)) {
-		/* The cluster was just founded or upgraded. Each tick tries the write again. */
+	if (rv == BLX_EVERSION && blx__group_version_is_due(group, request->since_ns)) {
+		/* Each tick tries the write again. */
 		blx__group_defer(group, request);
 		return;
 	}

@@ -205,6 +205,7 @@ static void round_begin_as_leader(struct blx__reads *reads)
 	blx__list_splice(&reads->round, &reads->wanted);
 	reads->probing = true;
 	reads->is_round_due = false;
+	reads->is_round_requested = false;
 	reads->nonce++;
 	reads->group->counters.read_rounds++;
 	reads->term = blx__group_term(group);
@@ -282,6 +283,7 @@ static void round_begin_at_leader(struct blx__reads *reads, uint64_t leader)
 	group->calls++;
 	reads->asking = true;
 	reads->is_round_due = false;
+	reads->is_round_requested = false;
 	reads->asked = leader;
 	reads->nonce++;
 	reads->group->counters.read_rounds++;
@@ -292,11 +294,11 @@ static void round_begin_at_leader(struct blx__reads *reads, uint64_t leader)
 void blx__reads_pump(struct blx__reads *reads)
 {
 	struct blx__group *group = reads->group;
+	bool is_due = reads->is_round_due || reads->is_round_requested;
 	uint64_t leader;
 
 	if (reads->probing || reads->asking || group->info.failed ||
-		(blx__list_empty(&reads->wanted) &&
-			(!reads->is_round_due || group->info.stopping))) {
+		(blx__list_empty(&reads->wanted) && (!is_due || group->info.stopping))) {
 		return;
 	}
 	if (blx__group_is_leader(group)) {
@@ -350,6 +352,17 @@ bool blx__reads_current_within(struct blx__reads *reads, uint64_t max_age_ms)
 	uint64_t age_ns = blx__group_now_ns(reads->group) - current_ns;
 
 	return current_ns != 0 && age_ns / BLX__NS_PER_MS < max_age_ms;
+}
+
+bool blx__reads_confirm_since(struct blx__reads *reads, uint64_t since_ns)
+{
+	uint64_t current_ns = atomic_load(&reads->current_ns);
+
+	if (current_ns != 0 && current_ns >= since_ns) {
+		return true;
+	}
+	reads->is_round_requested = true;
+	return false;
 }
 
 void blx__reads_on_change(struct blx__reads *reads)

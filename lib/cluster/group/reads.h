@@ -39,6 +39,7 @@ struct blx__reads {
 	bool probing;             /* this leader's round is under way */
 	bool asking;              /* a question to the leader is under way */
 	bool is_round_due;        /* even if no read waits (contact.h) */
+	bool is_round_requested;  /* likewise, by blx__reads_confirm_since() */
 	uint64_t asked;           /* the member that this question went to */
 	uint64_t nonce;
 	uint64_t term;
@@ -84,6 +85,10 @@ void blx__reads_applied(struct blx__reads *reads, uint64_t applied);
 /* ANY THREAD: returns whether the replica is known to hold all writes acknowledged up to
  * max_age_ms ago. */
 bool blx__reads_current_within(struct blx__reads *reads, uint64_t max_age_ms);
+
+/* Returns whether the replica is known to hold all writes acknowledged before that time. If not,
+ * the next pump begins a round, and the caller asks again later. */
+bool blx__reads_confirm_since(struct blx__reads *reads, uint64_t since_ns);
 
 /* Call when role, term, leader or configuration changed. Voids a round that depends on the
  * old ones. */

@@ -147,17 +147,13 @@ static bool awaits_initial_member(struct blx__group *group)
 	return now_ns - group->version_awaited_ns < AWAIT_NS;
 }
 
-bool blx__group_version_is_due(struct blx__group *group)
+bool blx__group_version_is_due(struct blx__group *group, uint64_t since_ns)
 {
 	struct blx__group *system = blx__group_system(group);
-	bool is_current;
 
-	if (attainable(system) > blx__group_version(system)) {
-		return true;
-	}
-	/* A new leader may have the write of the version in its log, and not have applied it. */
-	(void)blx__guard_read_index(group->guard, &is_current);
-	return group == system && (!is_current || awaits_initial_member(group));
+	return attainable(system) > blx__group_version(system) ||
+	       (group == system && awaits_initial_member(group)) ||
+	       !blx__reads_confirm_since(&system->reads, since_ns);
 }
 
 static void on_written(int code, void *data, uint64_t number)

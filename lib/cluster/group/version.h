@@ -19,10 +19,11 @@ struct blx__group;
 
 uint32_t blx__group_version(struct blx__group *group);
 
-/* For the leader of any group: returns whether the version is about to rise, or has risen without
- * this member's knowledge. In a new cluster, that includes a short wait for initial members that
- * have not connected. */
-bool blx__group_version_is_due(struct blx__group *group);
+/* For the leader of any group, with a write that came at since_ns and needs a later version.
+ * Returns whether the version is about to rise, or may have risen without this member's knowledge:
+ * only a read index of the system group from after that time excludes that. In a new cluster, the
+ * write also waits briefly for initial members that have not connected. */
+bool blx__group_version_is_due(struct blx__group *group, uint64_t since_ns);
 
 /* Returns the name of a member that keeps the version from rising because it is not connected,
  * borrowed from the configuration. NULL: there is none. */

@@ -137,9 +137,10 @@ uint32_t blx__group_version(struct blx__group *group)
 	return world.version;
 }
 
-bool blx__group_version_is_due(struct blx__group *group)
+bool blx__group_version_is_due(struct blx__group *group, uint64_t since_ns)
 {
 	(void)group;
+	(void)since_ns;
 	return world.is_version_due;
 }
 
