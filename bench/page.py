@@ -172,11 +172,14 @@ HEADLINES = {
         Headline(r"memory with \1 keys, MB", "keys", "(.*) keys: memory of a member", "MB")),
     ("Pacemaker", "a floating address, `failover.time 3s`"): (
         Headline("outage, power failure, s", "peers", "power failure", "s", BESIDE_PACEMAKER),
-        Headline("outage, partition, s", "peers", "partition", "s", BESIDE_PACEMAKER)),
+        Headline("outage, partition, s", "peers", "partition", "s", BESIDE_PACEMAKER),
+        Headline("outage, partition of the leader, s", "peers", "partition, leader", "s", BESIDE_PACEMAKER)),
     ("Nomad", "services, default settings"): (
         Headline("memory of an idle host, MB", "nomad", "an idle host: memory, PSS", "MB"),
         Headline(r"start of \1 processes, s", "nomad", r"(\d+) processes: all answer", "s"),
         Headline("outage, power failure, s", "nomad_faults", "power failure, follower", "s of outage", BESIDE_NOMAD),
+        Headline("outage, power failure of the leader, s", "nomad_faults", "power failure, leader", "s of outage",
+                 BESIDE_NOMAD),
         Headline("outage, partition, s", "nomad_faults", "partition of .*", "s of outage", BESIDE_NOMAD),
         Headline("meanwhile running twice, s", "nomad_faults", "partition of .*", "s with two services", BESIDE_NOMAD)),
 }
