@@ -109,11 +109,12 @@ next_fault() {
 	[ $((RANDOM % 2)) = 0 ] || [ "$(owner)" = $victim ] || blixard 1 svc migrate db --to "n$victim" --wait
 }
 
-# A member keeps its latest 16 MiB of changes, which the site alone would fill only in hours. So the
-# history is filled before the first sample, and turns over every few faults. One command writes it: each
-# has a session, which a member keeps for an hour.
-fill_history() { # MIB
-	jq -nc "range($1 * 16) | {path: \"/filler/\\(.)\", value: (\"x\" * 65536)}" |
+# A member keeps its latest 16 MiB of changes, which the site alone would fill only in hours. So filler
+# turns the history over before the first sample, and then every few faults. Each call adds 4 MiB of changes,
+# as a delete counts with its value; a single delete of 16 MiB would empty the history. One command writes
+# all values: each has a session, which a member keeps for an hour.
+fill_history() {
+	jq -nc 'range(32) | {path: "/filler/\(.)", value: ("x" * 65536)}' |
 		host_on 1 --timeout 60s kv import - >/dev/null
 	blixard 1 kv rm -r /filler
 }
@@ -128,7 +129,7 @@ site_start
 witness_begin
 job_define tick infinity --calendar '*:*:0/10' --overlap replace
 job_define tock 1 --calendar '*:*:0/5'
-fill_history 16
+for _ in {1..10}; do fill_history; done
 await_whole
 "$here/growth.py" sample "$dir/h1" >"$dir/growth" &
 sampler=$!
@@ -140,7 +141,7 @@ while [ $SECONDS -lt "$2" ]; do
 	echo "$SECONDS s: $fault (any=$any victim=$victim lasts=$lasts choice=$choice), with Redis on n$(owner)"
 	"fault_$fault"
 	await_whole
-	fill_history 2
+	fill_history
 	steps=$((steps + 1))
 done
 kill "$sampler"
