@@ -144,7 +144,7 @@ has queued || at_most 0 "$(reloads 1)" "reloads of n1 since the first starts"
 
 end_faults
 net_mend 1
-until_true 120 is_back
+soon 120 is_back || fail "n1 is not back: $(host_in 1 systemctl status -n 0 blixard)"
 for _ in {1..10}; do sample; done
 at_most 0 "${#twice[@]}" "services that ran twice"
 [ ${#broken[@]} = 0 ] || fail "${broken[*]}"
