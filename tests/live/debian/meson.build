@@ -49,8 +49,9 @@ if import('fs').is_dir(meson.project_source_root() / 'build-tools' / 'debian')
   test('live-site', find_program(meson.project_source_root() / 'scripts' / 'demo-site'),
     args: [meson.project_build_root()], depends: [blixard_exe, agentd_exe, helper_exe],
     suite: ['live', 'all'], is_parallel: false, timeout: 3000)
-  test('live-soak', find_program('soak.sh'), args: [meson.project_build_root(), '300'],
-    depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], is_parallel: false, timeout: 1200)
+  # A quarter of the run must span a round of all faults: the allocator's free memory varies with them by 6 MiB.
+  test('live-soak', find_program('soak.sh'), args: [meson.project_build_root(), '900'],
+    depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], is_parallel: false, timeout: 1800)
 endif
 foreach name, arguments : storms
   test('live-storm-' + name, find_program('storm.sh'), args: arguments.split(), env: debian_env,
