@@ -93,11 +93,15 @@ begin_faults() {
 	! has dbus || fault_pause_dbus 1
 	! has init || fault_pause_init 1
 }
+# The OOM killer may take the member too, just after the hog. The shipped unit would restart it, but the rig's
+# does not, so that a crash shows.
+is_member_killed() { [ "$(host_in 1 systemctl show -P ExecMainStatus blixard)" = 9 ]; }
 end_faults() {
 	faults_end 1
 	! has init || fault_resume_init 1
 	! has dbus || fault_resume_dbus 1
 	! has nobus || fault_start_dbus 1
+	! has memory || ! is_member_killed || host_in 1 systemctl start --no-block blixard
 }
 
 # Sets old and new. n1 is read last, so what is in both ran on two hosts at once.
