@@ -94,19 +94,40 @@ void blx__reconcile_ended(struct blx__reconcile *reconcile, int code)
 	reconcile->changed += code == 0;
 }
 
-static int64_t age_at(const struct blx__reconcile *reconcile, uint64_t now, uint64_t at_ns)
+static int64_t age_at(uint64_t from_ns, uint64_t now, uint64_t at_ns)
 {
-	uint64_t since = at_ns > reconcile->since_ns ? at_ns : reconcile->since_ns;
+	uint64_t since = at_ns > from_ns ? at_ns : from_ns;
 
 	return now > since ? (int64_t)(now - since) : 0;
 }
 
+/* Returns the earliest time from which a host's missing renewals count.
+ *
+ * No host can renew while the leader lacks a majority, so afterwards it gets its full time. But a
+ * host that has failed only waits for its fences, and those may count from the election: in one
+ * term, only this leader grants renewals. Otherwise each such gap would put the failover off. */
+static uint64_t unrenewed_from_ns(struct blx__reconcile *reconcile, const char *name)
+{
+	const struct blx__scene_node *node =
+		reconcile->term == reconcile->elected_term &&
+				reconcile->elected_ns != reconcile->since_ns
+			? blx__scene_node_of(&reconcile->scene, name)
+			: NULL;
+
+	INVARIANT(reconcile->elected_ns <= reconcile->since_ns);
+
+	return node != NULL && node->facts.status == BLX_HOST_FAILED ? reconcile->elected_ns
+								     : reconcile->since_ns;
+}
+
 /* Returns how long ago a renewal or a message has arrived. at_ns is that of the last one that this
  * member knows of. */
-static int64_t silence_at(const struct blx__reconcile *reconcile, uint64_t now, uint64_t at_ns,
+static int64_t silence_at(struct blx__reconcile *reconcile, uint64_t now, uint64_t at_ns,
 	const char *name, bool is_of_renewals)
 {
-	int64_t own_ns = age_at(reconcile, now, at_ns);
+	uint64_t from_ns =
+		is_of_renewals ? unrenewed_from_ns(reconcile, name) : reconcile->since_ns;
+	int64_t own_ns = age_at(from_ns, now, at_ns);
 	uint64_t received_ns = 0;
 	const struct blx__silence *before;
 	int64_t all_ns;
@@ -122,12 +143,12 @@ static int64_t silence_at(const struct blx__reconcile *reconcile, uint64_t now, 
 	}
 	/* No host could renew its lease without a leader, so that time is not held against it. */
 	all_ns = (int64_t)(is_of_renewals ? before->unrenewed_ns : before->unheard_ns) +
-		 age_at(reconcile, now, received_ns);
+		 age_at(from_ns, now, received_ns);
 	return all_ns > own_ns ? all_ns : own_ns;
 }
 
 void blx__reconcile_silence(
-	const struct blx__reconcile *reconcile, uint64_t at_ns, struct blx__silence *silence)
+	struct blx__reconcile *reconcile, uint64_t at_ns, struct blx__silence *silence)
 {
 	uint64_t kept_ns = reconcile->ops->kept_ns(silence->name, reconcile->data);
 	uint64_t heard_ns = 0;
@@ -206,8 +227,8 @@ static const char *lease_fault_of(struct blx__reconcile *reconcile, struct blx__
 	if (!is_kept && node->facts.health != BLX_HEALTH_HEALTHY) {
 		return BLX__LEASE_NOT_RENEWED;
 	}
-	return age_at(reconcile, reconcile->looked_ns, is_kept ? kept_ns : node->seen_ns) >=
-			       node->facts.lease * BLX__NS_PER_MS
+	return age_at(reconcile->since_ns, reconcile->looked_ns,
+		       is_kept ? kept_ns : node->seen_ns) >= node->facts.lease * BLX__NS_PER_MS
 		       ? BLX__LEASE_NOT_RENEWED
 		       : NULL;
 }
@@ -234,7 +255,7 @@ static void judge_attestation(struct blx__reconcile *reconcile, const struct blx
  *
  * Until this leader hears the member, or renews its lease, the silence that the record shows goes
  * on. Otherwise each election would make a dead node Active. Only the record's health and status
- * follow from these ages: fences use kept_ago_ns(), which no record changes. */
+ * follow from these ages: fences use kept_ago_ns(), which no record makes too long. */
 static struct blx__node_heard heard_of(
 	struct blx__reconcile *reconcile, struct blx__scene_node *node)
 {
@@ -466,6 +487,10 @@ void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
 	struct blx__image *image;
 	uint64_t passed_ns;
 
+	if (term != 0 && term != BLX__RECONCILE_REMOTE && term != reconcile->elected_term) {
+		reconcile->elected_term = term;
+		reconcile->elected_ns = now;
+	}
 	if (term != reconcile->term) {
 		reconcile->term = term;
 		reconcile->since_ns = now;

@@ -70,7 +70,10 @@ struct blx__reconcile {
 	const struct blx__reconcile_ops *ops;
 	void *data;
 	uint64_t term;     /* the term in which this member leads; 0: it does not lead */
-	uint64_t since_ns; /* when it began to lead */
+	uint64_t since_ns; /* when it began to lead, or regained its majority */
+	/* The latest term in which it has led the system group, and when that began. */
+	uint64_t elected_term;
+	uint64_t elected_ns;
 	uint64_t looked_ns;
 	uint64_t pause_ns;  /* from then to the next run, without a change; 0: the default */
 	bool is_prepared;   /* the scene has read most records, in this term */
@@ -105,7 +108,7 @@ uint64_t blx__reconcile_delay_ns(const struct blx__reconcile *reconcile);
 /* Fills in for how long the member of that name had been silent at this time, at which this member
  * was the leader. Call it before the tick that ends the term. */
 void blx__reconcile_silence(
-	const struct blx__reconcile *reconcile, uint64_t at_ns, struct blx__silence *silence);
+	struct blx__reconcile *reconcile, uint64_t at_ns, struct blx__silence *silence);
 
 void blx__reconcile_ended(struct blx__reconcile *reconcile, int code);
 

@@ -584,6 +584,73 @@ Test(handover, a_promotion_begins_the_wait_again)
 	cr_assert_eq(unrenewed_ns(), S);
 }
 
+/* ---- a leader that loses its majority for a moment ----------------------------------------- */
+
+/* The fence of "web" is (lease + 2 stops) * 5/4 and a second of margin: 63.5 s. */
+static void begin_with_service(void)
+{
+	begin_with_host();
+	put(":services\0web", 13,
+		"{\"state\":\"Running\",\"node\":\"n\",\"wanted\":\"Running\",\"owner\":\"n\","
+		"\"seen\":\"Running\",\"seen_node\":\"n\",\"epoch\":1,\"stop_agreed\":20000}");
+	blx__reconcile_tick(&world.reconcile, 1);
+}
+
+static bool is_owned(void)
+{
+	const struct blx__item *item =
+		blx__tree_get(world.tree, (const uint8_t *)":services\0web", 13);
+
+	return memmem(blx__item_value(item), item->value_len, "\"owner\":\"n\"", 11) != NULL;
+}
+
+TestSuite(contact, .init = begin_with_service, .fini = end);
+
+Test(contact, the_fence_of_a_failed_host_goes_on)
+{
+	pass(40 * S, 1);
+	pass(S, 0);
+	pass(10 * S, 1);
+	pass(S, BLX__RECONCILE_REMOTE);
+	pass(11 * S, 1);
+	cr_assert(is_owned());
+	cr_assert_eq(unrenewed_ns(), 63 * S);
+	pass(2 * S, 1);
+	cr_assert_not(is_owned());
+}
+
+Test(contact, a_renewal_in_the_gap_begins_the_fence_again)
+{
+	pass(40 * S, 1);
+	pass(S, 0);
+	world.kept_ns = world.mono_ns;
+	pass(S, 0);
+	pass(62 * S, 1);
+	cr_assert(is_owned());
+	pass(2 * S, 1);
+	cr_assert_not(is_owned());
+}
+
+Test(contact, another_term_begins_the_fence_again)
+{
+	pass(40 * S, 1);
+	pass(S, 0);
+	pass(63 * S, 2);
+	cr_assert(is_owned());
+	pass(2 * S, 2);
+	cr_assert_not(is_owned());
+}
+
+Test(contact, the_gap_is_not_held_against_a_host_that_has_not_failed)
+{
+	pass(S, 1);
+	pass(100 * S, 0);
+	pass(4 * S, 1);
+	cr_assert_eq(unrenewed_ns(), 4 * S - 100 * MS);
+	cr_assert_eq(facts_of(":nodes\0n", 8).status, BLX_HOST_ACTIVE);
+	cr_assert(is_owned());
+}
+
 Test(reconcile, a_short_failover_time_is_not_spent_between_runs, .init = begin, .fini = end)
 {
 	put(":config\0version", 15, "5");
