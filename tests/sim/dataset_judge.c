@@ -59,13 +59,19 @@ static void judge_late_writes(const struct sim_dataset *set, unsigned host)
 
 /* ---- starts --------------------------------------------------------------------- */
 
-/* Only a host that stays may start without the quorum. */
-static void judge_commit(const struct sim_dataset *set, unsigned host)
+/* Only a host that stays may start without the quorum. A host whose replica lags can prepare the
+ * very stamp that an attempt before has committed. That stamp is new if no start has used it. */
+static void judge_commit(struct sim_dataset *set, unsigned host)
 {
-	if (blx__data_stamp_is_same(&set->hosts[host].prepared, &set->record.data_stamp)) {
+	const struct blx__data_stamp *stamp = &set->record.data_stamp;
+	bool is_unused = blx__data_stamp_is_same(&set->hosts[host].checked, stamp) &&
+			 !blx__data_stamp_is_same(&set->started, stamp);
+
+	if (blx__data_stamp_is_same(&set->hosts[host].prepared, stamp) && !is_unused) {
 		sim_fail(world_of(set), "stamp: %s starts on %c, and the quorum has no new stamp",
 			set->name, 'A' + (int)host);
 	}
+	set->started = *stamp;
 }
 
 void sim_data_see_call(const struct sim_unit *unit, const struct sim_message *message)

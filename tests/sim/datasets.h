@@ -82,6 +82,7 @@ struct sim_dataset {
 
 	uint64_t last;   /* the number of the last acknowledged write; 0: there is none */
 	unsigned writer; /* the host of the last start; SIM_HOSTS_MAX: none */
+	struct blx__data_stamp started; /* what the record had at the latest start */
 
 	struct blx__service record; /* the newest; zeroed: there is none */
 	unsigned accepted;          /* a bit for each host that an operator has ever accepted */
