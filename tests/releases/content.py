@@ -186,3 +186,32 @@ def site_5(member):
     member("deploy", "stop", "front", "--wait")
     return [*(f"svc show {name}" for name in SITE_5["services"] if name != "front"),
             "deploy history front", "node show n2"]
+
+
+SITE_6 = {
+    "files": {"lb/upstream": {"content": "{{range ported http}}\nserver {{endpoint}};\n{{end}}\n"}},
+    "services": {
+        "delivered": {"command": ["./serve"], "user": "shop",
+                      "program": {"url": "https://example.org/serve.tar.gz", "sha256": "0123456789abcdef" * 4}},
+        "reloaded": {"unit": "reloaded.service", "reload": True, "reload_signal": "USR1",
+                     "reload_test": ["/opt/lb", "-t"],
+                     "files": {"upstream.conf": {"template": "/:files/lb/upstream", "mode": "0644"}}},
+        "owned": {"unit": "owned.service",
+                  "secrets": {"passwd": {"from": "app/db", "owner": "mqtt:mqtt", "mode": "0440"}}},
+        "assigned": {"command": ["/opt/assigned"], "ports": {"http": "auto"}},
+        "ported": {"command": ["/opt/ported"], "copies": 0, "ports": {"http": "auto", "admin": 9000}, "user": "shop"},
+    },
+    "jobs": {"report": {"command": ["/opt/report", "${BLIXARD_ARGS}"], "retries": 2}},
+}
+
+
+def site_6(member):
+    """What cluster version 6 has added, except what only hosts write: assigned ports, ids of users, and reports."""
+    member("apply", "-", stdin=json.dumps(SITE_6).encode())
+    member("deploy", "wait", "ported")
+    member("svc", "start", "assigned", "--wait", codes=(5,))  # no node fits
+    member("svc", "stop", "assigned", "--wait")
+    member("job", "run", "report", "--", "2026", "a b")
+    member("job", "stop", "report")
+    return [*(f"svc show {name}" for name in SITE_6["services"] if name != "ported"),
+            "deploy history ported", "job status report"]

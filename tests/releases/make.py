@@ -72,8 +72,11 @@ class Maker:
 
     def site(self):
         (a,) = self.found({"a": SMALL_LOG + SNAPSHOTS})
-        has_version_5 = int(a("kv", "get", "/:config/version")) >= 5
-        return a, self.fill(a) + content.site(a) + (content.site_5(a) if has_version_5 else [])
+        version = int(a("kv", "get", "/:config/version"))
+        questions = self.fill(a)
+        for since, write in ((4, content.site), (5, content.site_5), (6, content.site_6)):
+            questions += write(a) if version >= since else []
+        return a, questions
 
     def follower(self):
         (a,) = self.found({"a": SMALL_LOG})

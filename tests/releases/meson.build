@@ -5,14 +5,16 @@ releases_fixtures = ['one-log', 'one-snapshot', 'three-log', 'three-snapshot']
 releases_default_fixtures = {
   '2efc159': ['one-log', 'one-snapshot', 'three-snapshot'],
   '3565d22b': ['one-log', 'one-snapshot', 'three-snapshot', 'shards', 'follower'],
-  'c63cb984': ['three-snapshot', 'shards', 'follower', 'site'],
+  'c63cb984': ['three-snapshot', 'follower', 'site'],
   '936b94f2': ['shards', 'site'],
+  'eff856f0': ['shards', 'site'],
 }
 foreach release, names : {
   '2efc159': releases_fixtures,
   '3565d22b': releases_fixtures + ['shards', 'follower'],
   'c63cb984': releases_fixtures + ['shards', 'follower', 'site'],
   '936b94f2': releases_fixtures + ['shards', 'follower', 'site'],
+  'eff856f0': releases_fixtures + ['shards', 'follower', 'site'],
 }
   foreach fixture : names
     is_default = fixture in releases_default_fixtures[release]
@@ -35,7 +37,7 @@ releases_has_all_verbs = dep_systemd.found() and dep_http.found()
 releases_are_shared = get_option('default_library') != 'static'
 if releases_has_all_verbs
   test('releases-interface', find_program('interface.py'),
-    args: ['check', '2efc159', '3565d22b', 'c63cb984', '936b94f2'],
+    args: ['check', '2efc159', '3565d22b', 'c63cb984', '936b94f2', 'eff856f0'],
     env: releases_env, depends: blixard_exe, suite: 'live', timeout: 240)
 endif
 releases_parts = {'examples': [], 'python': link_blixard_client, 'loops': []}
@@ -46,13 +48,13 @@ if dep_systemd.found()
   releases_parts += {'tinyblix': []}
 endif
 # The last release has the tests' plain names.
-releases_suffixes = {'936b94f2': '', 'c63cb984': '-c63cb984', '3565d22b': '-3565d22b'}
+releases_suffixes = {'eff856f0': '', '936b94f2': '-936b94f2', 'c63cb984': '-c63cb984', '3565d22b': '-3565d22b'}
 foreach release, suffix : releases_suffixes
   foreach part, more : releases_are_shared ? releases_parts : {}
     test('releases-programs-' + part + suffix, python3,
       args: [files('programs.py'), part, release, releases_library_dir, cc.cmd_array()], env: releases_env,
       depends: [blixard_exe, link_blixard, link_blixard_ops, more],
-      suite: part == 'examples' or (part == 'python' and release != '936b94f2') ? 'live' : ['live', 'all'],
+      suite: part == 'examples' or (part == 'python' and release in ['3565d22b', 'c63cb984']) ? 'live' : ['live', 'all'],
       is_parallel: part not in ['languages', 'tinyblix'], timeout: 600)
   endforeach
 endforeach

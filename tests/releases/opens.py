@@ -20,7 +20,7 @@ VERSION = "/:config/version"  # members write it after an upgrade
 RECOVERY = ("/:config/recovered", "/:recovery", "/:fork/")  # what a recovery adds
 TIMELINE = "/:timeline/"  # what the leaders of a paired cluster add after an upgrade
 # What the leader reports about a service, and a recovery resets.
-REPORTED = ("state", "detail", "reason", "cause", "timestamp")
+REPORTED = ("state", "detail", "reason", "cause", "timestamp", "leader_reason", "leader_detail")
 WAIVER = ("waiver", "verdict")  # a recovery cannot know where a service that stays is running
 COPIES = ("data_accepted", "data_nodes")  # nor which copies of its data are current
 SCHEDULE = ("handled_until", "is_scheduled")  # nor which due times of a job have run
@@ -135,6 +135,17 @@ def check_site_5(member):
     assert "first" in content.kept_inputs(member)
 
 
+def check_site_6(member):
+    """Nothing differs from the file. Requests and runs go on with the next number, and the earlier ones stay."""
+    assert member.json("apply", "-", "--dry-run", stdin=json.dumps(content.SITE_6).encode())["changes"] == []
+    member("svc", "start", "assigned", "--wait", codes=(5,))
+    outcomes = member.json("svc", "show", "assigned")["outcomes"]
+    assert [(one["last"], one["result"]) for one in outcomes] == [(1, "Failed"), (2, "Done"), (3, "Failed")], outcomes
+    member("job", "run", "report", "--", "2027")
+    runs = member.json("job", "status", "report")["runs"]
+    assert {one["number"]: one["args"] for one in runs} == {1: ["2026", "a b"], 2: ["2027"]}, runs
+
+
 def check_replicas(members):
     """Whether from a snapshot, from its log or from the leader, each has the same, sessions too."""
     until("the replicas have one hash",
@@ -204,6 +215,8 @@ def check(home, old, running):
         check_site(members[0], home)
     if "/:config/failover.time" in old["items"]:
         check_site_5(members[0])
+    if "/:services/delivered" in old["items"]:
+        check_site_6(members[0])
     check_behaviour(members[0], old)
     check_replicas(members)
 
