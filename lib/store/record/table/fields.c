@@ -349,6 +349,11 @@ static int keep_unknown(
 	char *text = NULL;
 	size_t i;
 
+	/* json_copy() omits a field for which it has no memory. */
+	if (json_object_size(rest) != json_object_size(root)) {
+		json_decref(rest);
+		rest = NULL;
+	}
 	for (i = 0; i < record->count; i++) {
 		const struct blx__field *field = &record->fields[i];
 
