@@ -45,5 +45,5 @@ grep -q 'rename it to "x-user"' <<<"$(on a doctor)" || fail "the doctor does not
 
 echo "-- it rises after the last key is renamed"
 edit /:services/web '."x-user" = .user | del(.user)' "$BLIXARD"
-until_true 10 status_is a cluster_version 6
+until_true 10 status_is a cluster_version 7
 on a svc define other --user ann -- /bin/true >/dev/null

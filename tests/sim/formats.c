@@ -8,9 +8,9 @@
 
 #include <stddef.h>
 
-/* A cluster that is upgraded goes to the next version: half of the time from the last release,
- * and otherwise from the two before it. */
-#define OLDER(seed) ((seed) % 4 == 3 ? 3 : (seed) % 4 == 0 ? 4 : 5)
+/* A cluster that is upgraded goes to the next version: often from the last release,
+ * and otherwise from the three before it. */
+#define OLDER(seed) ((seed) % 4 == 3 ? 3 : (seed) % 4 == 0 ? 4 : (seed) % 8 == 1 ? 5 : 6)
 #define NEWER       (BLX__FORMAT + 1)
 
 #define OPTIONAL    61

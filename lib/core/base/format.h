@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 /* Increase this together with a new row of items in format.c. */
-#define BLX__FORMAT 6
+#define BLX__FORMAT 7
 
 /* The first version with several groups: machine/shard/ledger.h. */
 #define BLX__FORMAT_GROUPS 3
@@ -155,6 +155,18 @@
 
 /* The first version that stores the outcomes of requests: record/service/outcome.h. */
 #define BLX__FORMAT_OUTCOMES 6
+
+/* The first version whose members report how fast their disks are: group/io/disk_speed.h. */
+#define BLX__FORMAT_DISK_SPEED 7
+
+/* The first version whose members report links that lose packets. */
+#define BLX__FORMAT_LINK_FAULTS 7
+
+/* The first version whose leaders count their waits on one clock. */
+#define BLX__FORMAT_LEADER_CLOCK 7
+
+/* The first version that puts unstable hosts on probation. */
+#define BLX__FORMAT_HOST_PROBATION 7
 
 /* The formats that have an extension. */
 enum blx__format_place {

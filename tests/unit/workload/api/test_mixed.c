@@ -59,7 +59,7 @@ Test(mixed, a_node_gets_services_and_workloads)
 	one.client = blx_node_client(one.node);
 
 	OK(blx_ready_wait(one.client, ONE_LONG_MS, &one.error));
-	one_wait_for(&one, "/:config/version", "6");
+	one_wait_for(&one, "/:config/version", "7");
 	memset(configuration, 'x', sizeof configuration - 1);
 	for (size_t i = 0; i < ARGS; i++) {
 		args[i] = i == 0 ? configuration : "-v";
