@@ -26,6 +26,7 @@ void sim_cluster_link_all(struct sim_cluster *cluster)
 			link->latency_ns = is_near ? sim_plan_latency_ns(cluster->plan, from, to)
 						   : cluster->plan->far_ns;
 			link->jitter_ns = cluster->plan->jitter_ns;
+			link->loss = 0;
 			sim_net_cut(&cluster->net, from, to, false);
 		}
 	}

@@ -49,7 +49,7 @@ static struct sim_finding examine_process(const struct sim_member *host, uint64_
 	if (!sim_member_is_up(host) || host->ghost || host->env.paused_until_ns > last_ns) {
 		return silent;
 	}
-	if (host->env.queues[BLX__QUEUE_DISK].stall_until_ns > last_ns) {
+	if (sim_member_has_slow_disk(host, last_ns)) {
 		return erratic(SIM_EXCUSE_SLOW_DISK);
 	}
 	if ((disk->faults & SIM_DISK_FULL) != 0 ||

@@ -16,7 +16,7 @@ static bool is_bad(const struct sim_cluster *cluster, unsigned from, unsigned to
 	const struct sim_link *link = &cluster->net.links[from][to];
 
 	return link->cut || link->latency_ns != sim_plan_latency_ns(cluster->plan, from, to) ||
-	       link->jitter_ns != cluster->plan->jitter_ns;
+	       link->jitter_ns != cluster->plan->jitter_ns || link->loss != 0;
 }
 
 bool sim_links_update(struct sim_conditions *conditions)

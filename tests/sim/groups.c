@@ -234,12 +234,12 @@ static bool is_clear(struct sim_cluster *cluster)
 	for (i = 0; i < cluster->count; i++) {
 		const struct sim_env *env = &cluster->members[i].env;
 
-		if (sim_env_paused(env) || env->queues[BLX__QUEUE_DISK].stall_until_ns > now_ns ||
+		if (sim_env_paused(env) || sim_member_has_slow_disk(&cluster->members[i], now_ns) ||
 			env->disk.faults != 0 || env->disk.capacity != cluster->plan->disk_bytes) {
 			return false;
 		}
 		for (k = 0; k < cluster->count; k++) {
-			if (cluster->net.links[i][k].cut ||
+			if (cluster->net.links[i][k].cut || cluster->net.links[i][k].loss != 0 ||
 				cluster->net.links[i][k].latency_ns !=
 					sim_plan_latency_ns(cluster->plan, i, k)) {
 				return false;

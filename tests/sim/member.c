@@ -525,6 +525,14 @@ void sim_member_stop(struct sim_member *member)
 	sim_env_leave(&member->env);
 }
 
+bool sim_member_has_slow_disk(const struct sim_member *member, uint64_t since_ns)
+{
+	const struct sim_queue *queue = &member->env.queues[BLX__QUEUE_DISK];
+
+	return queue->stall_until_ns > since_ns ||
+	       queue->pace.low_ns > member->cluster->plan->disk.low_ns;
+}
+
 int64_t sim_member_time_ms(struct sim_member *member)
 {
 	int64_t wall = blx__wall_ms(&member->env.env);

@@ -86,6 +86,9 @@ void sim_member_stop(struct sim_member *member);
 /* What a client here takes for the time when it opens a session. */
 int64_t sim_member_time_ms(struct sim_member *member);
 
+/* Returns whether its disk is slower than the plan says, or has stalled beyond that time. */
+bool sim_member_has_slow_disk(const struct sim_member *member, uint64_t since_ns);
+
 /* Its process is there, and not on its way out. */
 static inline bool sim_member_is_up(const struct sim_member *member)
 {

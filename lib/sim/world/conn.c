@@ -12,6 +12,10 @@
 
 #define BYTE_NS     8 /* a gigabit a second */
 
+/* Linux waits at least this long before it sends a packet again, and twice as long each time. */
+#define RETRANSMIT_NS   (200 * SIM_MS)
+#define RETRANSMITS_MAX 8
+
 struct chunk {
 	struct blx__list link;
 	enum chunk_kind kind;
@@ -36,8 +40,14 @@ struct sim_link *sim_conn_link_to(struct conn *conn, unsigned side)
 uint64_t sim_conn_latency(struct conn *conn, unsigned side)
 {
 	const struct sim_link *link = sim_conn_link_to(conn, side);
+	uint64_t ns = link->latency_ns + blx__rng_below(&conn->net->rng, link->jitter_ns + 1);
 
-	return link->latency_ns + blx__rng_below(&conn->net->rng, link->jitter_ns + 1);
+	for (unsigned i = 0;
+		link->loss != 0 && i < RETRANSMITS_MAX && sim_chance(&conn->net->rng, link->loss);
+		i++) {
+		ns += RETRANSMIT_NS << i;
+	}
+	return ns;
 }
 
 void sim_pipe_wake(struct pipe *pipe)

@@ -3,8 +3,9 @@
  * A virtual network between hosts, behind the table of os/stream.h. A stream
  * delivers in order what it delivers at all, as TCP does; a link has a latency
  * in each direction, may be cut in one or both, and what was on its way waits
- * for it to come back, or for TCP to give up. Connections are reset, accepted
- * late, and half of one may outlive the other.
+ * for it to come back, or for TCP to give up. A lost packet holds up its stream
+ * until it is sent again. Connections are reset, accepted late, and half of one
+ * may outlive the other.
  *
  * Nothing is encrypted. A host only declares its key, and can declare that of
  * another only if it has that.
@@ -29,6 +30,7 @@ struct sim_link {
 	bool cut;
 	uint64_t latency_ns;
 	uint64_t jitter_ns;
+	unsigned loss;       /* per mille of its packets, which TCP sends again */
 	uint64_t arrived_ns; /* when its receiver last took something from it; 0: never */
 };
 
