@@ -18,51 +18,54 @@ const char *sim_fault_name(unsigned i)
 	return names[i];
 }
 
-static bool parse_one(const char *text, size_t len, unsigned *ret_faults)
+bool sim_names_parse(const char *const *all, unsigned count, const char *text, unsigned *ret_bits)
 {
-	unsigned i;
+	unsigned bits = 0;
 
-	for (i = 0; i < SIM_FAULTS; i++) {
-		if (strlen(names[i]) == len && memcmp(names[i], text, len) == 0) {
-			*ret_faults |= 1u << i;
-			return true;
-		}
-	}
-	return false;
-}
-
-bool sim_faults_parse(const char *text, unsigned *ret_faults)
-{
-	unsigned faults = 0;
-
-	if (strcmp(text, "all") == 0 || strcmp(text, "none") == 0) {
-		*ret_faults = text[0] == 'a' ? SIM_FAULT_ALL : 0;
-		return true;
-	}
 	while (*text != '\0') {
 		size_t len = strcspn(text, ",");
+		unsigned i = 0;
 
-		if (!parse_one(text, len, &faults)) {
+		while (i < count && (strlen(all[i]) != len || memcmp(all[i], text, len) != 0)) {
+			i++;
+		}
+		if (i == count) {
 			return false;
 		}
+		bits |= 1u << i;
 		text += len + (text[len] == ',');
 	}
-	*ret_faults = faults;
+	*ret_bits = bits;
 	return true;
 }
 
-void sim_faults_format(unsigned faults, char *ret_text, size_t size)
+void sim_names_format(
+	const char *const *all, unsigned count, unsigned bits, char *ret_text, size_t size)
 {
 	size_t len = 0;
 	unsigned i;
 
 	(void)snprintf(ret_text, size, "none");
-	for (i = 0; i < SIM_FAULTS && len < size; i++) {
-		if ((faults & (1u << i)) != 0) {
+	for (i = 0; i < count && len < size; i++) {
+		if ((bits & (1u << i)) != 0) {
 			len += (size_t)snprintf(
-				ret_text + len, size - len, "%s%s", len > 0 ? "," : "", names[i]);
+				ret_text + len, size - len, "%s%s", len > 0 ? "," : "", all[i]);
 		}
 	}
+}
+
+bool sim_faults_parse(const char *text, unsigned *ret_faults)
+{
+	if (strcmp(text, "all") == 0 || strcmp(text, "none") == 0) {
+		*ret_faults = text[0] == 'a' ? SIM_FAULT_ALL : 0;
+		return true;
+	}
+	return sim_names_parse(names, SIM_FAULTS, text, ret_faults);
+}
+
+void sim_faults_format(unsigned faults, char *ret_text, size_t size)
+{
+	sim_names_format(names, SIM_FAULTS, faults, ret_text, size);
 }
 
 static void plan_cluster(struct sim_plan *plan, struct blx__rng *rng)

@@ -68,6 +68,11 @@ enum sim_fault {
 #define SIM_TELLERS_MAX     6
 #define SIM_ACCOUNTS_MAX    12
 
+/* Between names with commas, and a bit for the place of each name among all. */
+bool sim_names_parse(const char *const *all, unsigned count, const char *text, unsigned *ret_bits);
+void sim_names_format(
+	const char *const *all, unsigned count, unsigned bits, char *ret_text, size_t size);
+
 /* The name of fault number i. */
 const char *sim_fault_name(unsigned i);
 
@@ -84,6 +89,9 @@ enum sim_scenario {
 	SIM_SCENARIO_OVERLAP,
 	SIM_SCENARIOS
 };
+
+/* Whom a gray fault hits first: the leader of the system group, or another member. */
+enum sim_victim { SIM_VICTIM_ANY, SIM_VICTIM_LEADER, SIM_VICTIM_FOLLOWER };
 
 struct sim_plan {
 	uint64_t seed;
@@ -139,6 +147,11 @@ struct sim_plan {
 	bool lean;             /* members keep almost no applied commands in memory */
 
 	enum sim_scenario scenario; /* of a site with data */
+
+	bool liveness;        /* liveness.h */
+	unsigned gray_faults; /* of that phase: enum sim_gray_kind; 0: the seed chooses */
+	enum sim_victim victim;
+	bool is_strict; /* no failure is expected */
 
 	bool upkeep; /* upkeep.h, with the parts that the next five choose */
 	bool is_rolling;
