@@ -278,7 +278,7 @@ static unsigned group_of_read(
 
 /* As ops/base/verdicts.h finds it out. A client would not get what the catalog has kept of a slot
  * without a replica here, because its read goes to another member. */
-static bool has_outdated_group(
+bool sim_has_outdated_group(
 	const struct sim_member *member, const char *name, const struct blx__item *item)
 {
 	struct blx__shards *shards = &member->node->shards;
@@ -332,7 +332,8 @@ static void claim_judge(struct sim_availability *judge, const struct sim_member 
 		judge->times.lease_ns =
 			sim_later_ns(times.lease_ns, (uint64_t)claim.node->lease * SIM_MS);
 	}
-	claim.has_outdated_group = (as & AS_REPLICA) != 0 && has_outdated_group(member, name, item);
+	claim.has_outdated_group =
+		(as & AS_REPLICA) != 0 && sim_has_outdated_group(member, name, item);
 	claim.verdict = blx__service_verdict(
 		service, claim.node, claim.has_outdated_group ? BLX_VERDICT_OUTDATED : 0, cause);
 	if ((as & AS_NEWEST) != 0) {

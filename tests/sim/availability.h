@@ -217,6 +217,10 @@ static inline uint64_t sim_later_ns(uint64_t a, uint64_t b)
 	return a > b ? a : b;
 }
 
+/* Returns whether the member's replica of the group of that service's record is outdated. */
+bool sim_has_outdated_group(
+	const struct sim_member *member, const char *name, const struct blx__item *item);
+
 /* Returns the newest host with that name; NULL: none. */
 struct sim_member *sim_host_named(struct sim_cluster *cluster, const char *name);
 

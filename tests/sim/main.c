@@ -78,6 +78,21 @@ static enum sim_scenario scenario_of(const struct wanted *wanted, uint64_t seed)
 	return is_ordinary ? sim_scenario_of(seed) : wanted->scenario;
 }
 
+static void adjust_liveness(struct sim_plan *plan, const struct wanted *wanted)
+{
+	if (!wanted->liveness) {
+		return;
+	}
+	sim_plan_liveness(plan);
+	plan->chaos_ns = wanted->chaos_ns != 0 ? wanted->chaos_ns : plan->chaos_ns;
+	plan->gray_faults = wanted->gray_faults;
+	plan->victim = wanted->victim;
+	plan->is_strict = wanted->is_strict;
+	if (wanted->aims_at_expected) {
+		sim_expected_aim(plan);
+	}
+}
+
 static void adjust(struct sim_plan *plan, void *data)
 {
 	const struct wanted *wanted = data;
@@ -134,6 +149,7 @@ static void adjust(struct sim_plan *plan, void *data)
 		plan->clients = 2;
 	}
 	adjust_workloads(plan, wanted);
+	adjust_liveness(plan, wanted);
 	sim_plan_scenario(plan, scenario_of(wanted, plan->seed));
 	if (!(wanted->services || wanted->vms) || wanted->leases) {
 		/* Leases for reads rely on clocks that are never paused. */
@@ -211,6 +227,7 @@ static void total_add(struct wanted *wanted, const struct sim_outcome *outcome)
 	total->hung += outcome->hung;
 	total->crashed += outcome->crashed;
 	total_add_vms(&total->vms, &outcome->vms);
+	sim_liveness_counts_add(&total->liveness, &outcome->liveness);
 	for (i = 0; i < SIM_GROUP_COUNTERS; i++) {
 		total->groups[i] += outcome->groups[i];
 	}
@@ -259,7 +276,9 @@ static void tell_failure(
 
 static const char *missing_of(const struct wanted *wanted)
 {
-	return sim_scenarios_missing(wanted->total.scenarios, wanted->scenario);
+	return wanted->aims_at_expected
+		       ? sim_expected_missing(&wanted->total.liveness)
+		       : sim_scenarios_missing(wanted->total.scenarios, wanted->scenario);
 }
 
 static bool on_outcome(const struct sim_plan *plan, const struct sim_outcome *outcome, void *data)
@@ -423,6 +442,9 @@ static void print_total(const struct wanted *wanted, double took)
 	print_availability(wanted);
 	if (wanted->site) {
 		sim_scenarios_print(total->scenarios);
+	}
+	if (wanted->liveness) {
+		sim_liveness_counts_print(&total->liveness);
 	}
 	printf("faults:");
 	for (i = 0; i < SIM_FAULTS; i++) {

@@ -53,4 +53,7 @@ uint64_t sim_record_read(const struct sim_member *member, int kind, const char *
 void sim_record_put(
 	struct blx__txn *txn, int kind, const char *name, const void *record, uint64_t revision);
 
+/* Adds a put of the path, or its removal if value is NULL. */
+void sim_txn_set(struct blx__txn *txn, const char *path, const char *value);
+
 #endif

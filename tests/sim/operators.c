@@ -3,9 +3,11 @@
 
 #include "availability.h"
 #include "cluster/member/impl.h"
+#include "core/base/assert.h"
 #include "meddler.h"
 #include "scenarios.h"
 #include "secrets.h"
+#include "store/kv/path.h"
 #include "store/machine/shard/catalog.h"
 #include "store/record/cluster/failover_times.h"
 #include "store/record/service/address.h"
@@ -64,6 +66,18 @@ void sim_record_put(
 	size_t key_len = key_of(kind, name, key);
 
 	(void)blx__record_replace(txn, blx__record_of(kind), record, key, key_len, revision);
+}
+
+void sim_txn_set(struct blx__txn *txn, const char *path, const char *value)
+{
+	uint8_t key[BLX__KEY_LEN_MAX];
+	struct blx__txn_line line = {.kind = value != NULL ? BLX__TXN_PUT : BLX__TXN_DELETE,
+		.key = key,
+		.value = (const uint8_t *)value,
+		.value_len = value != NULL ? strlen(value) : 0};
+
+	INVARIANT(blx__path_parse(path, strlen(path), key, &line.key_len, NULL, NULL) == 0);
+	INVARIANT(blx__txn_add(txn, &line) == 0);
 }
 
 static void put_setting(struct blx__txn *txn, const char *name, const char *value)

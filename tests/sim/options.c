@@ -57,6 +57,13 @@ static const char usage[] =
 	"                   and --faults, the seed chooses\n"
 	"  --reach          end when each part of that scenario has happened, or of all; else "
 	"fail\n"
+	"  --liveness LIST  a phase of ten failover times, in which faults last or repeat: any,\n"
+	"                   or names with commas: hung-disk slow-disk flapping-disk cut-links\n"
+	"                   lossy-links flapping-links dead-host flapping-host flapping-member\n"
+	"                   pauses transfers; or one of all-disks-slow and all-disks-hung.\n"
+	"                   expected: end when each expected failure has happened; else fail\n"
+	"  --victim WHO     with --liveness: leader or follower, of the system group\n"
+	"  --strict         with --liveness: no failure is expected\n"
 	"  --vms            operators run VMs and migrate them, live and cold\n"
 	"  --crowd N        N VMs start at once, on nodes and pools that are too small\n"
 	"  --groups         accounts in shards whose slots move, and transactions over them;\n"
@@ -148,6 +155,9 @@ enum option_id {
 	OPT_ADDRESS,
 	OPT_SCENARIO,
 	OPT_REACH,
+	OPT_LIVENESS,
+	OPT_VICTIM,
+	OPT_STRICT,
 	OPT_VMS,
 	OPT_GROUPS,
 	OPT_REGIONS,
@@ -193,6 +203,8 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"no-data", no_argument, NULL, OPT_NO_DATA}, {"address", no_argument, NULL, OPT_ADDRESS},
 	{"scenario", required_argument, NULL, OPT_SCENARIO},
 	{"reach", no_argument, NULL, OPT_REACH}, {"no-shrink", no_argument, NULL, OPT_NO_SHRINK},
+	{"liveness", required_argument, NULL, OPT_LIVENESS},
+	{"victim", required_argument, NULL, OPT_VICTIM}, {"strict", no_argument, NULL, OPT_STRICT},
 	{"shrunk", required_argument, NULL, OPT_SHRUNK},
 	{"failures", required_argument, NULL, OPT_FAILURES},
 	{"update", no_argument, NULL, OPT_UPDATE}, {NULL, 0, NULL, 0}};
@@ -345,6 +357,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->no_shrink;
 	case OPT_REACH:
 		return &wanted->must_reach;
+	case OPT_STRICT:
+		return &wanted->is_strict;
 	case OPT_UPDATE:
 		return &wanted->update;
 	default:
@@ -386,6 +400,15 @@ static bool parse_one(int id, const char *arg, struct wanted *wanted)
 	case OPT_SCENARIO:
 		wanted->has_scenario = true;
 		return sim_scenario_parse(arg, &wanted->scenario);
+	case OPT_LIVENESS:
+		wanted->liveness = true;
+		wanted->aims_at_expected = strcmp(arg, "expected") == 0;
+		return wanted->aims_at_expected || strcmp(arg, "any") == 0 ||
+		       sim_gray_parse(arg, &wanted->gray_faults);
+	case OPT_VICTIM:
+		wanted->victim =
+			strcmp(arg, "leader") == 0 ? SIM_VICTIM_LEADER : SIM_VICTIM_FOLLOWER;
+		return wanted->victim == SIM_VICTIM_LEADER || strcmp(arg, "follower") == 0;
 	case OPT_SHRUNK:
 		wanted->shrunk = arg;
 		return sim_shrunk_parse(arg, &(struct sim_plan){0});
@@ -404,7 +427,7 @@ bool sim_options_allow_scenario(const struct wanted *wanted)
 {
 	return wanted->site && !wanted->no_data && sim_mutations_allow_data() &&
 	       !(wanted->rules || wanted->grow || wanted->autopilot || wanted->restores ||
-		       wanted->colocation);
+		       wanted->colocation || wanted->liveness);
 }
 
 /* Returns why these options do not go together; NULL: they do. */
@@ -432,6 +455,17 @@ static const char *conflict_of(const struct wanted *wanted)
 		!sim_options_allow_scenario(wanted)) {
 		return "--scenario and --reach need --site with data, and go with no other kind of "
 		       "run but --groups and --far";
+	}
+	if (wanted->liveness &&
+		(wanted->regions || wanted->upkeep || wanted->grow || wanted->upgrade ||
+			wanted->autopilot || wanted->restores || wanted->rules ||
+			wanted->fence_agents || wanted->programs || wanted->crowd != 0 ||
+			(wanted->members != 0 && wanted->members < 3))) {
+		return "--liveness needs three members, and goes with --groups, --far, --vms, and "
+		       "services without fence agents and programs";
+	}
+	if (!wanted->liveness && (wanted->victim != SIM_VICTIM_ANY || wanted->is_strict)) {
+		return "--victim and --strict need --liveness";
 	}
 	if (wanted->upkeep && (wanted->regions || wanted->services || wanted->vms || wanted->grow ||
 				      wanted->upgrade || wanted->autopilot || wanted->restores)) {
@@ -461,5 +495,6 @@ bool sim_options_parse(int argc, char **argv, struct wanted *wanted)
 		(void)fprintf(stderr, "%s\n", conflict_of(wanted));
 		return false;
 	}
+	wanted->must_reach = wanted->must_reach || wanted->aims_at_expected;
 	return true;
 }

@@ -44,6 +44,11 @@ struct wanted {
 	bool has_scenario;
 	enum sim_scenario scenario;
 	bool must_reach;
+	bool liveness;
+	unsigned gray_faults;
+	bool aims_at_expected;
+	enum sim_victim victim;
+	bool is_strict;
 	bool vms;
 	bool groups;
 	bool regions;

@@ -269,7 +269,8 @@ void sim_replacer_begin(struct sim_replacer *replacer)
 		return;
 	}
 	if ((plan->operators > 0 || (plan->vms > 0 && !plan->crowd)) && !plan->upgrade &&
-		(plan->faults & LOSSES) == 0 && sim_chance(&replacer->rng, 500)) {
+		!plan->liveness && (plan->faults & LOSSES) == 0 &&
+		sim_chance(&replacer->rng, 500)) {
 		sim_event_after(replacer->cluster->world, &replacer->next,
 			sim_spread(&replacer->rng, 500, 4000) * SIM_MS);
 	}

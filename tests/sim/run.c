@@ -56,6 +56,7 @@ struct run {
 	struct sim_outages outages;
 	struct sim_availability availability;
 	struct sim_drills drills;
+	struct sim_liveness liveness;
 	struct sim_datasets datasets;
 	struct sim_data_operator data_operator;
 	struct sim_grower grower;
@@ -223,6 +224,7 @@ static void run_quiet(struct run *run)
 			sim_admin_remove_version_blocker(&run->admin);
 		}
 		if (!sim_replacer_done(&run->replacer, why, sizeof why) ||
+			!sim_liveness_is_set_up(&run->liveness, why, sizeof why) ||
 			!sim_drills_done(&run->drills, why, sizeof why) ||
 			!sim_fence_agents_done(&run->fence_agents, why, sizeof why) ||
 			!sim_stayer_done(&run->stayer, why, sizeof why) ||
@@ -327,6 +329,20 @@ static void check_groups(struct run *run, struct sim_groups *groups)
 	sim_consumers_stop(groups->consumers);
 }
 
+/* The clients of the store work through the phase, so their histories cover it. */
+static void run_liveness(struct run *run)
+{
+	sim_liveness_set_up(&run->liveness);
+	run_quiet(run);
+	if (run->world.failed) {
+		return;
+	}
+	sim_workload_begin(&run->workload);
+	sim_liveness_run(&run->liveness);
+	run->vm_operators.keeps_vms = false;
+	run_quiet(run);
+}
+
 static void run_all(struct run *run, const struct sim_plan *plan)
 {
 	if (!sim_cluster_create(&run->cluster, &run->world, plan)) {
@@ -362,8 +378,10 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 	if (!run->world.failed) {
 		run_quiet(run);
 	}
-	if (sim_upkeep_disturb(run->upkeep) || sim_cloner_run(&run->cloner, &run->cluster) ||
-		(!run->world.failed && sim_drills_begin(&run->drills))) {
+	if (plan->liveness) {
+		run_liveness(run);
+	} else if (sim_upkeep_disturb(run->upkeep) || sim_cloner_run(&run->cloner, &run->cluster) ||
+		   (!run->world.failed && sim_drills_begin(&run->drills))) {
 		run_quiet(run);
 	}
 	sim_availability_end(&run->availability);
@@ -422,6 +440,7 @@ static void counters_of(const struct run *run, struct sim_outcome *ret)
 	memcpy(ret->data, run->datasets.counters, sizeof ret->data);
 	memcpy(ret->scenarios, run->scenario_counts, sizeof ret->scenarios);
 	memcpy(ret->drills, run->drills.count, sizeof ret->drills);
+	ret->liveness = run->liveness.counts;
 	if (run->cluster.vms != NULL) {
 		ret->vms = run->cluster.vms->counters;
 	}
@@ -531,6 +550,7 @@ static struct blx__image *run_one(
 	sim_stayer_init(&run->stayer, &run->guests);
 	sim_fence_agents_init(&run->fence_agents, &run->guests);
 	sim_drills_init(&run->drills, &run->guests, &run->availability);
+	sim_liveness_init(&run->liveness, &run->guests, &run->admin);
 	sim_data_operator_init(&run->data_operator, &run->guests, &run->datasets);
 	if (plan->near > 0) {
 		run->cluster.regions = sim_regions_create(&run->guests, &run->nemesis);

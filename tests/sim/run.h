@@ -9,6 +9,7 @@
 #include "availability.h"
 #include "datasets.h"
 #include "groups.h"
+#include "liveness.h"
 #include "plan.h"
 #include "regions.h"
 #include "scenarios.h"
@@ -64,6 +65,7 @@ struct sim_outcome {
 	uint64_t hung;
 	uint64_t crashed;
 	struct sim_vm_counters vms;
+	struct sim_liveness_counts liveness;
 	uint64_t groups[SIM_GROUP_COUNTERS];
 	uint64_t regions[SIM_REGION_COUNTERS];
 	uint64_t upkeep[SIM_UPKEEP_COUNTERS];

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* An operator who adds, changes, pins and removes shard rules, and changes how groups are placed.
  */
-#include "core/base/assert.h"
 #include "groups.h"
+#include "meddler.h"
 #include "operators.h"
-#include "store/kv/path.h"
 #include "store/machine/command.h"
 
-#include <string.h>
+#include <stdio.h>
 
 #define TIMEOUT_MS 1000
 
@@ -20,24 +19,11 @@ static struct sim_sharder *sharder_of(struct sim_guest *guest)
 	return blx__container_of(guest, struct sim_sharder, guest);
 }
 
-/* value NULL: removes the path. */
-static void add(struct blx__txn *txn, const char *path, const char *value)
-{
-	uint8_t key[BLX__KEY_LEN_MAX];
-	struct blx__txn_line line = {.kind = value != NULL ? BLX__TXN_PUT : BLX__TXN_DELETE,
-		.key = key,
-		.value = (const uint8_t *)value,
-		.value_len = value != NULL ? strlen(value) : 0};
-
-	INVARIANT(blx__path_parse(path, strlen(path), key, &line.key_len, NULL, NULL) == 0);
-	INVARIANT(blx__txn_add(txn, &line) == 0);
-}
-
 static void set(struct sim_guest *guest, struct blx__txn *txn, const char *path, const char *value)
 {
 	sim_tell(guest->cluster->world, NULL, "the operator sets %s to %s", path,
 		value != NULL ? value : "nothing");
-	add(txn, path, value);
+	sim_txn_set(txn, path, value);
 }
 
 /* The number of slots can only change after the rule was removed. */
@@ -79,7 +65,7 @@ static void add_ballast(struct blx__txn *txn, unsigned count)
 
 	while (count-- > 0) {
 		(void)snprintf(path, sizeof path, SIM_PREFIX_FLAT "/1/pad/%u", count);
-		add(txn, path, "");
+		sim_txn_set(txn, path, "");
 	}
 }
 
@@ -111,7 +97,7 @@ static void change(struct sim_guest *guest, struct blx__txn *txn)
 {
 	const struct sim_plan *plan = guest->cluster->plan;
 	bool has_losses = (plan->faults & (SIM_FAULT_WIPE | SIM_FAULT_GHOST)) != 0 ||
-			  plan->is_rolling || plan->loses_group ||
+			  plan->is_rolling || plan->loses_group || plan->liveness ||
 			  plan->scenario == SIM_SCENARIO_CLONE;
 	enum rule rule = guest->cluster->plan->has_sharded_services ? SERVICES
 			 : sim_chance(&guest->rng, 300)             ? DEEP

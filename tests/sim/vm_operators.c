@@ -455,7 +455,8 @@ void sim_vm_operators_init(struct sim_vm_operators *operators, struct sim_guests
 	struct sim_vms *vms = guests->cluster->vms;
 	unsigned i;
 
-	*operators = (struct sim_vm_operators){.vms = vms};
+	*operators =
+		(struct sim_vm_operators){.vms = vms, .keeps_vms = guests->cluster->plan->liveness};
 	sim_vm_drill_init(&operators->drill, judge);
 	if (vms == NULL) {
 		return;
@@ -534,6 +535,9 @@ bool sim_vm_operators_done(struct sim_vm_operators *operators, char *ret_why, si
 			(void)snprintf(ret_why, size, "an operator of VMs waits for an answer");
 			return false;
 		}
+	}
+	if (operators->keeps_vms) {
+		return true;
 	}
 	if (sim_vm_drill_begin(&operators->drill)) {
 		(void)snprintf(ret_why, size, "the drill of the VMs has just begun");

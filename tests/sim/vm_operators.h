@@ -31,6 +31,8 @@ struct sim_vm_operators {
 	unsigned zeal; /* per mille of turns in which an operator only migrates */
 	enum { SIM_VM_OPERATING, SIM_VM_REPAIRING, SIM_VM_REMOVING } stage;
 	struct sim_vm_drill drill;
+	bool keeps_vms; /* for a later phase of the run: they get no drill yet, and are not removed
+			 */
 };
 
 void sim_vm_operators_init(struct sim_vm_operators *operators, struct sim_guests *guests,

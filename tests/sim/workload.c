@@ -302,6 +302,7 @@ void sim_workload_begin(struct sim_workload *workload)
 {
 	unsigned i;
 
+	workload->stopping = false;
 	for (i = 0; i < workload->clients_count; i++) {
 		struct sim_client *client = &workload->clients[i];
 
