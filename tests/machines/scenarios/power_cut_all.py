@@ -1,10 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """All three members lose their power while each has a writer. No acknowledged key is lost, and nobody has to help."""
-import json
-import threading
-
 from machine import check, wait_for
-from rig import BLIXARD, each
+from rig import each
+from writer import Writer
 
 WRITES_MIN = 50
 
@@ -16,33 +14,6 @@ echo synced | dd of=/dev/vdb bs=4k conv=sync,fsync oflag=direct
 echo cached | dd of=/dev/vdb bs=4k conv=sync oflag=direct seek=1
 echo cached | dd of=/control conv=notrunc"""
 READ_CONTROLS = r"cat /control; dd if=/dev/vdb bs=4k count=2 iflag=direct | tr -d '\0'"
-
-
-class Writer:
-    """Puts the keys 1, 2, 3, ... below /cut/MACHINE. The shell prints one line for each, and ends at a failure."""
-
-    def __init__(self, machine):
-        self.machine = machine
-        self.acknowledged = 0
-        self.has_ended = False
-        self.peer = machine.start(f"seq 999999 | sed 's|.*|kv put /cut/{machine}/& &|' | {BLIXARD} shell")
-        threading.Thread(target=self.count, daemon=True).start()
-
-    def count(self):
-        try:
-            with self.peer, self.peer.makefile("rb") as lines:
-                while lines.readline()[:1] not in (b"", b"\0"):
-                    self.acknowledged += 1
-        except OSError:
-            pass  # the machine has lost its power
-        self.has_ended = True
-
-
-def check_keys(machine, writer):
-    rows = machine.run(f"{BLIXARD} kv ls --consistent --values /cut/{writer.machine} -o json")
-    stored = {entry["name"]: entry["value"] for entry in json.loads(rows)["entries"]}
-    lost = [key for key in range(1, writer.acknowledged + 1) if stored.get(str(key)) != str(key)]
-    check(not lost, f"{machine} has lost these keys of the writer on {writer.machine}: {lost}")
 
 
 def run(rig):
@@ -60,5 +31,5 @@ def run(rig):
     after = each(rig.machines, lambda machine: machine.run(READ_CONTROLS).split())
     check(after == [["synced", "synced"]] * 3, f"after the power cut, the controls read {after}")
     rig.settle()
-    each(rig.machines, lambda machine: [check_keys(machine, writer) for writer in writers])
+    each(rig.machines, lambda machine: [writer.check_keys(machine) for writer in writers])
     print("   acknowledged and kept:", *(writer.acknowledged for writer in writers))
