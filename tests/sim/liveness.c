@@ -62,7 +62,8 @@ void sim_plan_liveness(struct sim_plan *plan)
 static void put_settings(const struct sim_member *leader, struct blx__txn *txn)
 {
 	static const char *const short_times[] = {"/:config/host.lease", "/:config/fence.margin",
-		"/:config/health.degraded_after", "/:config/health.failed_after"};
+		"/:config/health.degraded_after", "/:config/health.failed_after",
+		"/:config/leader.stable_after"};
 	const struct sim_plan *plan = leader->cluster->plan;
 	char path[32];
 
@@ -74,7 +75,6 @@ static void put_settings(const struct sim_member *leader, struct blx__txn *txn)
 		(void)snprintf(path, sizeof path, "/:zones/%s", leader->name);
 		sim_txn_set(txn, path, "home");
 		sim_txn_set(txn, "/:config/leader.prefer", "home");
-		sim_txn_set(txn, "/:config/leader.stable_after", "3s");
 	}
 	sim_writers_add_rule(plan, txn);
 }

@@ -133,7 +133,8 @@ struct sim_liveness {
 	uint64_t set_up_ns; /* when the last step ended */
 	struct sim_gray gray;
 	uint64_t failover_ns;
-	uint64_t core_ns; /* the core time since the phase began */
+	unsigned elected_kinds; /* the faults of the victims that the system group has elected */
+	uint64_t core_ns;       /* the core time since the phase began */
 	struct sim_writer writers[SIM_GROUPS_MAX + 1];
 	struct sim_status_judge status;
 	struct sim_served subjects[SIM_UNITS];

@@ -17,20 +17,19 @@
 	(SIM_GRAY_FLAPPING_DISK | SIM_GRAY_LOSSY_LINKS | SIM_GRAY_FLAPPING_LINKS |                 \
 		SIM_GRAY_FLAPPING_HOST | SIM_GRAY_FLAPPING_MEMBER)
 
-/* A fault of a victim counts only if that victim has had the service. */
+/* A fault of a victim counts only if that victim has had the service. In the last two rows, it
+ * counts only if that victim was elected. */
 static const struct row {
 	const char *name;
-	enum sim_violation violation;
+	unsigned violations; /* bits */
 	unsigned kinds;
 } rows[] = {
-	{"slow-owner-down", SIM_DOWNTIME, SIM_GRAY_SLOW_DISK},
-	{"slow-owner-restarts", SIM_RESTARTS, SIM_GRAY_SLOW_DISK},
-	{"flapping-owner-down", SIM_DOWNTIME, FLAPPING},
-	{"flapping-owner-restarts", SIM_RESTARTS, FLAPPING},
-	/* Each election, and each gap in the majority, restarts the leader's waits. */
-	{"postponed-failover", SIM_DOWNTIME, SIM_GRAY_PAUSES},
-	{"forgotten-silence", SIM_FALSELY_HEALTHY, SIM_GRAY_OF_CORE},
-	{"prolonged-lease", SIM_DEAD_LEASE, SIM_GRAY_OF_CORE},
+	{"slow-owner", 1 << SIM_DOWNTIME | 1 << SIM_RESTARTS, SIM_GRAY_SLOW_DISK},
+	{"flapping-owner", 1 << SIM_DOWNTIME | 1 << SIM_RESTARTS, FLAPPING},
+	/* Each gap in the majority, or each election, restarts a wait of the leader. */
+	{"postponed-failover", 1 << SIM_DOWNTIME, SIM_GRAY_PAUSES},
+	{"forgotten-silence", 1 << SIM_FALSELY_HEALTHY, SIM_GRAY_OF_CORE | SIM_GRAY_LOSSY_LINKS},
+	{"prolonged-lease", 1 << SIM_DEAD_LEASE, SIM_GRAY_OF_CORE | SIM_GRAY_LOSSY_LINKS},
 };
 
 #define ROWS (sizeof rows / sizeof rows[0])
@@ -51,7 +50,7 @@ const char *sim_violation_name(enum sim_violation violation)
 int sim_expected_find(enum sim_violation violation, unsigned kinds)
 {
 	for (size_t i = 0; i < ROWS; i++) {
-		if (rows[i].violation == violation && (rows[i].kinds & kinds) != 0) {
+		if ((rows[i].violations >> violation & 1) != 0 && (rows[i].kinds & kinds) != 0) {
 			return (int)i;
 		}
 	}
@@ -66,6 +65,7 @@ void sim_expected_aim(struct sim_plan *plan)
 	plan->gray_faults = sim_gray_pick(&rng, rows[plan->seed % ROWS].kinds);
 	if ((plan->gray_faults & SIM_GRAY_OF_CORE) != 0) {
 		plan->gray_faults |= SIM_GRAY_DEAD_HOST; /* so that the leader has to wait */
+		plan->members = 3;
 	}
 }
 

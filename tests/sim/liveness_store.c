@@ -154,9 +154,14 @@ static void judge_commits(struct sim_writer *writer, uint64_t step_ns)
 	}
 }
 
-/* Where all disks are alike, no member is a better leader. */
+/* Where all disks are alike, no member is a better leader. A link that loses packets falls silent
+ * at random, so it has no number of periods. Only the lateness of the writes bounds its elections.
+ */
 static uint64_t elections_max(const struct sim_gray *gray)
 {
+	if ((gray->kinds & SIM_GRAY_LOSSY_LINKS) != 0) {
+		return UINT64_MAX;
+	}
 	return (gray->kinds & SIM_GRAY_OF_ALL) != 0 ? 0 : ELECTIONS + 2 * gray->periods;
 }
 
@@ -175,6 +180,7 @@ static void judge_leader(
 	}
 	if (term_of(leader, group) > writer->term) {
 		writer->term = term_of(leader, group);
+		liveness->elected_kinds |= group == BLX__SYSTEM_GROUP ? kinds : 0;
 		sim_liveness_spend(liveness, SIM_ELECTIONS, &writer->elections, 1,
 			elections_max(&liveness->gray), "%s is new leader number %llu of group %u",
 			leader->name, (ull)writer->elections.used + 1, group);
