@@ -77,6 +77,19 @@ struct blx__far_end {
 	uint8_t binding[BLX__BINDING_LEN];
 };
 
+/* What TCP has done with the bytes that this end wrote. The counts are of segments with data, start
+ * at 0 with the stream, and wrap. */
+struct blx__stream_stats {
+	uint32_t sent;          /* includes the retransmitted ones */
+	uint32_t retransmitted; /* a segment counts each time */
+	uint32_t duplicates;    /* retransmissions that the other host already had (RFC 2883) */
+	uint32_t segment_bytes; /* the data in a full segment */
+	uint32_t header_bytes;  /* what TCP and IP add to it */
+	bool is_ipv6;
+	bool is_pending; /* the other host has not acknowledged all bytes */
+	bool is_stalled; /* a retransmission timeout has passed since the last progress */
+};
+
 /* Decides about a peer that connects with a key. uid and binding are not known yet. */
 struct blx__trust {
 	bool (*is_trusted)(const struct blx__far_end *peer, void *data);
@@ -132,6 +145,8 @@ struct blx__net_ops {
 	/* Returns the shortest recent round trip of a stream that is connected; 0: not known. NULL
 	 * in a net that measures none. */
 	uint64_t (*trip_ns)(struct blx__stream *stream);
+	/* For a stream that is connected. False: not known. NULL in a net without packets. */
+	bool (*stats)(struct blx__stream *stream, struct blx__stream_stats *ret_stats);
 	/* Prepares a connected stream for a long link. NULL in a net that has nothing to do. */
 	void (*tune_far)(struct blx__stream *stream);
 	/* Starts closing; on_close follows. May be called twice. */

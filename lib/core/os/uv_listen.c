@@ -421,6 +421,7 @@ const struct blx__net_ops blx__uv_net_ops = {
 	.read_pause = blx__uv_read_pause,
 	.far_end = blx__uv_far_end,
 	.trip_ns = blx__uv_trip_ns,
+	.stats = blx__uv_stats,
 	.tune_far = blx__uv_tune_far,
 	.close = blx__uv_close,
 };

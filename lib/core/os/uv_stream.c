@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/os/fd.h"
 #include "core/os/tcp_far.h"
+#include "core/os/tcp_stats.h"
 #include "core/os/trust.h"
 #include "core/os/uv_loop.h"
 
@@ -486,6 +487,11 @@ void blx__uv_read_pause(struct blx__stream *stream, bool pause)
 uint64_t blx__uv_trip_ns(struct blx__stream *stream)
 {
 	return blx__tcp_trip_ns(stream->fd);
+}
+
+bool blx__uv_stats(struct blx__stream *stream, struct blx__stream_stats *ret_stats)
+{
+	return blx__tcp_stats(stream->fd, ret_stats);
 }
 
 void blx__uv_tune_far(struct blx__stream *stream)

@@ -55,6 +55,7 @@ void blx__uv_write(struct blx__stream *stream, const uint8_t *bytes, size_t len)
 void blx__uv_read_pause(struct blx__stream *stream, bool pause);
 void blx__uv_far_end(struct blx__stream *stream, struct blx__far_end *ret_far_end);
 uint64_t blx__uv_trip_ns(struct blx__stream *stream);
+bool blx__uv_stats(struct blx__stream *stream, struct blx__stream_stats *ret_stats);
 void blx__uv_tune_far(struct blx__stream *stream);
 void blx__uv_close(struct blx__stream *stream);
 

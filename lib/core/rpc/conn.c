@@ -511,6 +511,13 @@ uint64_t blx__conn_trip_ns(struct blx__conn *conn)
 	return conn->state == OPEN && ops->trip_ns != NULL ? ops->trip_ns(conn->stream) : 0;
 }
 
+bool blx__conn_stats(struct blx__conn *conn, struct blx__stream_stats *ret_stats)
+{
+	const struct blx__net_ops *ops = conn->env->net->ops;
+
+	return conn->state == OPEN && ops->stats != NULL && ops->stats(conn->stream, ret_stats);
+}
+
 void blx__conn_tune_far(struct blx__conn *conn)
 {
 	const struct blx__net_ops *ops = conn->env->net->ops;

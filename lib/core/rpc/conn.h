@@ -136,6 +136,9 @@ void blx__conn_far_end(struct blx__conn *conn, struct blx__far_end *ret_far_end)
 /* Returns the shortest recent round trip of the network. 0: not open, or not known. */
 uint64_t blx__conn_trip_ns(struct blx__conn *conn);
 
+/* False: not open, or not known. */
+bool blx__conn_stats(struct blx__conn *conn, struct blx__stream_stats *ret_stats);
+
 /* Prepares an open connection for a long link. */
 void blx__conn_tune_far(struct blx__conn *conn);
 

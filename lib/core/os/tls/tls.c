@@ -85,6 +85,7 @@ static const struct blx__net_ops ops = {
 	.read_pause = blx__tls_read_pause,
 	.far_end = blx__tls_far_end,
 	.trip_ns = blx__tls_trip_ns,
+	.stats = blx__tls_stats,
 	.tune_far = blx__tls_tune_far,
 	.close = blx__tls_close,
 };

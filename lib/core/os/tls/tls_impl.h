@@ -95,6 +95,7 @@ void blx__tls_write(struct blx__stream *stream, const uint8_t *bytes, size_t len
 void blx__tls_read_pause(struct blx__stream *stream, bool pause);
 void blx__tls_far_end(struct blx__stream *stream, struct blx__far_end *ret_far_end);
 uint64_t blx__tls_trip_ns(struct blx__stream *stream);
+bool blx__tls_stats(struct blx__stream *stream, struct blx__stream_stats *ret_stats);
 void blx__tls_tune_far(struct blx__stream *stream);
 void blx__tls_close(struct blx__stream *stream);
 

@@ -478,6 +478,12 @@ uint64_t blx__tls_trip_ns(struct blx__stream *stream)
 		       : 0;
 }
 
+bool blx__tls_stats(struct blx__stream *stream, struct blx__stream_stats *ret_stats)
+{
+	return is_connected(stream) && below_of(stream)->stats != NULL &&
+	       below_of(stream)->stats(stream->below, ret_stats);
+}
+
 void blx__tls_tune_far(struct blx__stream *stream)
 {
 	if (is_connected(stream) && below_of(stream)->tune_far != NULL) {
