@@ -86,13 +86,6 @@ static bool is_worth_a_dial(const struct peer *peer, const blx_error *why)
 	       blx__mono_ns(peers->opts.env) - peer->made_ns > BLX__REDIAL_MIN_MS * BLX__NS_PER_MS;
 }
 
-void blx__peers_check_closed(struct blx__peers *peers)
-{
-	if (peers->closing && peers->conns == 0) {
-		blx__env_post(peers->opts.env, &peers->closed_post);
-	}
-}
-
 /* Callbacks for connections without a peer. They are only counted until they are closed. */
 static void on_dropped_close(struct blx__conn *conn, const blx_error *why, void *data)
 {
@@ -142,6 +135,7 @@ static void link_lost(struct peer *peer)
 	PRE(peer->conn != NULL); /* each link that is lost was made */
 
 	peer->conn = NULL;
+	blx__quality_on_lost(peer);
 	blx__calls_lose(&peers->calls, &peer->calls);
 	peers->opts.cbs->on_link(peer->id, false, peers->opts.data);
 }
@@ -426,6 +420,7 @@ void blx__peer_destroy(struct peer *peer)
 		blx__peers_drop(peers, &conn);
 	}
 	blx__peers_drop(peers, &peer->dial);
+	blx__quality_finish(peer);
 	INVARIANT(blx__list_empty(&peer->calls)); /* they ended with their connection */
 	blx__list_remove(&peer->link);
 	blx__table_remove(&peers->by_id, &peer->by_id);

@@ -7,6 +7,7 @@
 #include "cluster/net/echoes.h"
 #include "cluster/net/keyring.h"
 #include "cluster/net/peers.h"
+#include "cluster/net/quality.h"
 #include "cluster/net/refusals.h"
 #include "cluster/net/trips.h"
 #include "core/base/buf.h"
@@ -73,6 +74,7 @@ struct peer {
 	struct blx__pins told;  /* this member's keys that the peer says it accepts */
 	struct blx__echo echo;
 	struct blx__trip trip; /* of conn */
+	struct blx__quality quality;
 };
 
 struct blx__peers {
@@ -118,6 +120,14 @@ static inline struct peer *blx__peer_find(const struct blx__peers *peers, uint64
 	return link != NULL ? blx__container_of(link, struct peer, by_id) : NULL;
 }
 
+/* Ends the closing of the peers when no connection is left. */
+static inline void blx__peers_check_closed(struct blx__peers *peers)
+{
+	if (peers->closing && peers->conns == 0) {
+		blx__env_post(peers->opts.env, &peers->closed_post);
+	}
+}
+
 /* ---- peer.c ---- */
 
 /* NULL: out of memory. */
@@ -132,8 +142,6 @@ void blx__peer_dial_first(struct peer *peer);
 /* Takes over an open connection. It replaces any other. */
 void blx__peer_adopt(struct peer *peer, struct blx__conn *conn, const struct blx__hello *hello);
 
-/* Ends the closing of the peers when no connection is left. */
-void blx__peers_check_closed(struct blx__peers *peers);
 /* Closes a connection that does not belong to a member any more, and sets *conn to NULL. *conn may
  * be NULL. */
 void blx__peers_drop(struct blx__peers *peers, struct blx__conn **conn);
