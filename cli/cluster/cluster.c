@@ -67,8 +67,9 @@ VERB(cluster_members, VERB_CONNECTED)
 	const json_t *status = status_get(ctx);
 
 	return out_show(ctx,
-		json_pack("{s:O?, s:O}", "leader", json_object_get(status, "leader"), "members",
-			json_object_get(status, "members")),
+		json_pack("{s:O?, s:O, s:O*}", "leader", json_object_get(status, "leader"),
+			"members", json_object_get(status, "members"), "link_faults",
+			json_object_get(status, "link_faults")),
 		status_print_members);
 }
 

@@ -51,6 +51,22 @@ const char *status_text(const json_t *status, const char *key)
 	return text != NULL ? text : "";
 }
 
+static void print_link_faults(const json_t *faults)
+{
+	const char *gap = "\n";
+
+	FOREACH_ITEM (fault, faults) {
+		printf("%s", gap);
+		out_fill(fault, "the link from {from} to {to} ");
+		out_fill(
+			fault, status_is(fault, "fault", "mtu")
+				       ? "drops packets of {packet_bytes} bytes, and carries small "
+					 "ones\n"
+				       : "loses about {loss_percent} % of its packets\n");
+		gap = "";
+	}
+}
+
 void status_print_members(const struct ctx *ctx, const json_t *status)
 {
 	static const char *const keys[] = {
@@ -75,6 +91,7 @@ void status_print_members(const struct ctx *ctx, const json_t *status)
 		table.hides_last &= status_number(member, "round_trip_us") < FAR_US;
 	}
 	out_table_print(&table);
+	print_link_faults(json_object_get(status, "link_faults"));
 }
 
 void status_print_stalls(const struct ctx *ctx, const json_t *status)

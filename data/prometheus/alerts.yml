@@ -33,6 +33,16 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} does not reach all members"}
+      - alert: BlixardLinkLoss
+        expr: blixard_peer_loss_percent > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "the link from {{ $labels.instance }} to {{ $labels.peer }} loses packets"}
+      - alert: BlixardLinkMtu
+        expr: blixard_peer_black_hole_bytes > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "the link from {{ $labels.instance }} to {{ $labels.peer }} drops large packets"}
       - alert: BlixardLeaderChanges
         expr: increase(blixard_leader_changes_total[10m]) > 3
         labels: {severity: warning}

@@ -30,6 +30,22 @@ tests:
         exp_samples: [{labels: '{instance="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'blixard_peer_loss_percent{instance="good",peer="x"}', values: 0x60}
+      - {series: 'blixard_peer_loss_percent{instance="bad",peer="x"}', values: 5x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardLinkLoss", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_peer_black_hole_bytes{instance="good",peer="x"}', values: 0x60}
+      - {series: 'blixard_peer_black_hole_bytes{instance="bad",peer="x"}', values: 1500x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardLinkMtu", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'blixard_peer_connected{instance="good",peer="x"}', values: 1x60}
       - {series: 'blixard_peer_connected{instance="bad",peer="x"}', values: 0x60}
     promql_expr_test:

@@ -17,6 +17,15 @@ void blx__links_finish(struct blx__links *links)
 	for (unsigned i = 0; i < BLX__MEMBERS_MAX; i++) {
 		report_clear(&links->reports[i]);
 	}
+	blx__link_faults_finish(&links->faults);
+}
+
+struct blx__link_view blx__links_view(struct blx__group *system)
+{
+	return (struct blx__link_view){.peers = blx__group_info(system)->peers,
+		.members = blx__group_members(system),
+		.own_id = blx__group_own_id(system),
+		.now_ns = blx__group_now_ns(system)};
 }
 
 /* ---- this member's report ---------------------------------------------------------- */
@@ -39,7 +48,7 @@ static bool send_to_all(struct blx__group *system, const uint8_t *bytes, size_t 
 	return is_sent;
 }
 
-void blx__links_tick(struct blx__links *links, struct blx__group *system)
+static void report_missing(struct blx__links *links, struct blx__group *system)
 {
 	uint64_t conf_index = blx__raft_conf_index(blx__group_raft(system));
 	const struct blx__members *members;
@@ -62,6 +71,14 @@ void blx__links_tick(struct blx__links *links, struct blx__group *system)
 	links->conf_index = conf_index;
 	links->is_due = (len > 0 || links->has_reported) && !send_to_all(system, bytes, len);
 	links->has_reported = len > 0 || links->is_due;
+}
+
+void blx__links_tick(struct blx__links *links, struct blx__group *system)
+{
+	struct blx__link_view view = blx__links_view(system);
+
+	blx__link_faults_tick(&links->faults, &view);
+	report_missing(links, system);
 }
 
 /* ---- the reports of the others ------------------------------------------------------ */
@@ -140,5 +157,6 @@ bool blx__links_have(
 {
 	PRE(a != b);
 
-	return !lacks(links, system, a, b) && !lacks(links, system, b, a);
+	return !lacks(links, system, a, b) && !lacks(links, system, b, a) &&
+	       !blx__link_faults_has_black_hole(&links->faults, a, b);
 }

@@ -10,6 +10,7 @@
 #ifndef BLX_MEMBER_LINKS_H
 #define BLX_MEMBER_LINKS_H
 
+#include "cluster/member/link_faults.h"
 #include "cluster/raft/members.h"
 #include "core/base/codec.h"
 
@@ -27,10 +28,13 @@ struct blx__link_report {
 /* Zeroed: no link is missing. */
 struct blx__links {
 	struct blx__link_report reports[BLX__MEMBERS_MAX];
-	uint64_t conf_index; /* of the configuration at the last tick */
-	bool is_due;         /* the others may lack this member's present report */
-	bool has_reported;   /* they may have a report that names a missing link */
+	uint64_t conf_index;            /* of the configuration at the last tick */
+	bool is_due;                    /* the others may lack this member's present report */
+	bool has_reported;              /* they may have a report that names a missing link */
+	struct blx__link_faults faults; /* of links that half work */
 };
+
+struct blx__link_view blx__links_view(struct blx__group *system);
 
 void blx__links_finish(struct blx__links *links);
 
@@ -44,7 +48,8 @@ void blx__links_on_link(struct blx__links *links, uint64_t id);
 void blx__links_on_frame(struct blx__links *links, struct blx__group *system, uint64_t from,
 	struct blx__reader *reader);
 
-/* Returns whether two different members are connected, as far as this member knows. */
+/* Returns whether two different members are connected, as far as this member knows. A link that
+ * drops large packets counts as missing, because it cannot replicate the log. */
 bool blx__links_have(
 	const struct blx__links *links, const struct blx__group *system, uint64_t a, uint64_t b);
 

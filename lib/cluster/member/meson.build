@@ -2,7 +2,8 @@
 lib_member = static_library('blx-member',
   files(
     'access_commit.c', 'audit.c', 'backup_stats.c', 'dir_watch.c', 'dispatch.c', 'end.c', 'expire.c', 'health.c',
-    'heard.c', 'lagging.c', 'life.c', 'links.c', 'metrics.c', 'modules.c', 'network.c', 'node.c', 'own_zone.c',
+    'heard.c', 'lagging.c', 'life.c', 'link_faults.c', 'links.c', 'metrics.c',
+    'modules.c', 'network.c', 'node.c', 'own_zone.c',
     'pilot.c', 'readdress.c', 'recent.c', 'refill.c', 'rotation.c', 'saves.c', 'status.c', 'successor.c',
     'timeouts.c'),
   dependencies: [dep_jansson, dep_threads],

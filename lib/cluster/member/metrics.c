@@ -134,6 +134,7 @@ static bool listens_at_former_address(struct blx__node *node)
 static void add_all(struct blx__node *node, struct blx__metrics *out)
 {
 	struct blx__moment now = moment_of(node);
+	struct blx__link_view view = blx__links_view(node->group);
 	char modules[64] = "";
 
 	blx__modules_foreach (module, node) {
@@ -160,6 +161,7 @@ static void add_all(struct blx__node *node, struct blx__metrics *out)
 	blx__echoes_metrics(node->peers, out);
 	add_time(node, out);
 	blx__trips_metrics(node->peers, out);
+	blx__link_faults_metrics(&node->links.faults, &view, out);
 	add_keys(node, out);
 	blx__server_metrics(node->server, out);
 	blx__tally_metrics(&node->tally, out);

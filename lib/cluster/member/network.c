@@ -57,6 +57,12 @@ static void on_peer_frame(uint64_t id, const struct blx__frame *frame, void *dat
 	case BLX__KIND_LINKS:
 		blx__links_on_frame(&node->links, node->group, id, &reader);
 		break;
+	case BLX__KIND_LINK_FAULTS: {
+		struct blx__link_view view = blx__links_view(node->group);
+
+		blx__link_faults_on_frame(&node->links.faults, &view, id, &reader);
+		break;
+	}
 	case BLX__KIND_HANDOVER:
 		blx__modules_foreach (module, node) {
 			if (module->ops->inherit != NULL) {

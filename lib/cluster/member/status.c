@@ -298,6 +298,7 @@ static void add_version_obstacle(struct blx__node *node, json_t *root)
 
 static char *status_text(struct blx__node *node, bool all)
 {
+	struct blx__link_view view = blx__links_view(node->group);
 	json_t *root = json_object();
 	char *text;
 
@@ -325,6 +326,8 @@ static char *status_text(struct blx__node *node, bool all)
 	blx__modules_add_status(node, root);
 	(void)json_object_set_new(root, "disk", disk_json(node));
 	(void)json_object_set_new(root, "members", members_json(node));
+	(void)json_object_set_new(
+		root, "link_faults", blx__link_faults_json(&node->links.faults, &view));
 	(void)json_object_set_new(root, "counters", counters_json(node));
 	(void)json_object_set_new(root, "loop_stalls", stalls_json(node->env->stalls));
 	if (blx__shards_are_on(&node->shards)) {

@@ -48,7 +48,8 @@ enum blx__kind {
 	BLX__KIND_DIVERGED = 35,   /* empty: the sender stops, group/divergence.h */
 	BLX__KIND_HANDOVER = 36,   /* the sender has stopped leading: leader/loop/handover.h */
 	BLX__KIND_KNOWN = 37,      /* pairs of u64 id, u64 instance: net/peers_known.c */
-	BLX__KIND_LINKS = 38       /* u64 ids to which the sender has no link: member/links.h */
+	BLX__KIND_LINKS = 38,      /* u64 ids to which the sender has no link: member/links.h */
+	BLX__KIND_LINK_FAULTS = 40 /* links that half work: member/link_faults.h */
 };
 
 /* Returns whether name is valid in BLX__OP_CALL for a member, a function or an id: 1 to
