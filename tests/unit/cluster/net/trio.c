@@ -22,6 +22,9 @@ static void on_frame(uint64_t id, const struct blx__frame *frame, void *data)
 {
 	struct member *member = data;
 
+	if (member->on_frame != NULL) {
+		member->on_frame(member, id, frame);
+	}
 	if (frame->kind == BLX__KIND_CALL) {
 		member->call_from = id;
 		member->call_id = frame->id;
@@ -90,6 +93,8 @@ static void on_hello(struct blx__conn *conn, const struct blx__hello *hello, voi
 
 static void on_guest_close(struct blx__conn *conn, const blx_error *why, void *data)
 {
+	((struct member *)data)->guests_failed +=
+		why->code == BLX_EPROTO || why->code == BLX_ECORRUPT || why->code == BLX_EPERM;
 }
 
 static const struct blx__conn_cbs guest_cbs = {.on_hello = on_hello, .on_close = on_guest_close};

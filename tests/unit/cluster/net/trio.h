@@ -33,7 +33,10 @@ struct member {
 	uint64_t call_from;
 	uint64_t call_id;
 	unsigned calls;
-	blx_error refused; /* whom it refused last, and why */
+	/* also gets each frame; may be NULL */
+	void (*on_frame)(struct member *member, uint64_t from, const struct blx__frame *frame);
+	unsigned guests_failed; /* connections that the server would log as refused */
+	blx_error refused;      /* whom it refused last, and why */
 	bool closed;
 	bool is_lost;      /* knows no leader */
 	bool allows_plain; /* from its next start on */
