@@ -54,6 +54,14 @@ static const struct {
 		"region promote\"."},
 	[LINK] = {"link", "Check the network between them in both directions, and their logs for "
 			  "refused keys."},
+	[LINK_LOSS] = {"link-loss",
+		"On NODE, \"ping -q -c 200 -i 0.2 HOST\" counts the losses of both directions "
+		"together. Look for errors and drops in \"ip -s link\" on both hosts, and for a "
+		"bad cable, a bad port or too much traffic between them."},
+	[LINK_MTU] = {"link-mtu",
+		"On NODE, \"ping -FAMILY -c 3 -M do -s SIZE HOST\" gets no answer, and a smaller "
+		"-s does. Raise the MTU along the path, or lower it on both hosts (\"ip link set "
+		"DEVICE mtu BYTES\") to the largest -s that works plus 28, or plus 48 with IPv6."},
 	[LEADER_CHANGES] = {"leader-changes", "Look for lost packets, slow disks and busy hosts, "
 					      "or raise election-timeout-ms on all members."},
 	[LAG] = {"lag",
@@ -357,7 +365,8 @@ static const char *value_of(const struct subject *subject, const char *word, siz
 {
 	const char *const values[][2] = {{"NAME", subject->name}, {"NODE", subject->node},
 		{"UNIT", subject->unit}, {"ID", subject->id}, {"PATH", subject->path},
-		{"GROUP", subject->group}};
+		{"GROUP", subject->group}, {"HOST", subject->host}, {"SIZE", subject->size},
+		{"FAMILY", subject->family}};
 
 	for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
 		if (strlen(values[i][0]) == len && memcmp(values[i][0], word, len) == 0) {

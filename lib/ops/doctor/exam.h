@@ -25,6 +25,8 @@ enum check {
 	REGION_CONFLICT,
 	REGION_DEMOTED,
 	LINK,
+	LINK_LOSS,
+	LINK_MTU,
 	LEADER_CHANGES,
 	LAG,
 	FETCHES,
@@ -138,8 +140,8 @@ enum check {
 
 enum severity { CRITICAL, WARNING };
 
-/* What the words NAME, NODE, UNIT, ID, PATH and GROUP of a remedy stand for. Each finding
- * sets those that its remedy has. */
+/* What the words of a remedy stand for that are these fields in capitals. Each finding sets those
+ * that its remedy has. */
 struct subject {
 	const char *name; /* of a service, a VM, a deployment, a job, a secret or a setting */
 	const char *node; /* or a member */
@@ -147,6 +149,9 @@ struct subject {
 	const char *id; /* of a migration */
 	const char *path;
 	const char *group;
+	const char *host;   /* to ping, */
+	const char *size;   /* with this many bytes */
+	const char *family; /* and this version of IP */
 };
 
 /* All but the list are borrowed from the survey. */

@@ -11,6 +11,7 @@
 #include "ops/doctor/findings_host.h"
 #include "ops/doctor/findings_job.h"
 #include "ops/doctor/findings_late_writes.h"
+#include "ops/doctor/findings_links.h"
 #include "ops/doctor/findings_list.h"
 #include "ops/doctor/findings_locked.h"
 #include "ops/doctor/findings_modules.h"
@@ -123,6 +124,12 @@ static void check_absent(struct exam *exam, const json_t *member, const char *wh
 		blx__exam_add(exam, WARNING, MADE_ANEW,
 			"%s refuses %s, which has another data directory than before",
 			is_theirs ? exam->own : name, exam->about.node);
+	} else if (at != NULL &&
+		   (blx__link_fault_of(exam->status, exam->own, name) != NULL ||
+			   blx__link_fault_of(exam->status, name, exam->own) != NULL)) {
+		blx__exam_add(exam, WARNING, LINK,
+			"the %s %s runs, but does not answer %s over their faulty link", role, name,
+			exam->own);
 	} else if (hears(exam, exam->own, name)) {
 		blx__exam_add(exam, WARNING, LINK,
 			"the %s %s runs, but does not answer %s in time: the link is slow or full",
@@ -312,6 +319,7 @@ static void check_cluster(struct exam *exam)
 	size_t i;
 
 	blx__findings_check_replica(exam);
+	blx__findings_check_link_faults(exam);
 	check_quorum(exam);
 	check_version_obstacle(exam);
 	blx__findings_check_failover_settings(exam);

@@ -3,6 +3,7 @@
 
 #include "core/base/margin.h"
 #include "ops/base/json.h"
+#include "ops/doctor/findings_links.h"
 #include "ops/doctor/scrape.h"
 
 const char *blx__reach_absence(const struct exam *exam, const json_t *member)
@@ -48,9 +49,12 @@ static const json_t *voter_at(const struct voters *voters, unsigned number)
 /* A member whose metrics are missing reports no missing link. */
 static bool lacks_link(const struct exam *exam, const json_t *member, const json_t *peer)
 {
-	const json_t *scrape = json_object_get(exam->metrics, blx__field_string(member, "name"));
+	const char *from = blx__field_string(member, "name");
+	const char *to = blx__field_string(peer, "name");
+	const json_t *scrape = json_object_get(exam->metrics, from);
 
-	return blx__scrape_of_peer(scrape, "peer_connected", blx__field_string(peer, "name")) < 1;
+	return blx__scrape_of_peer(scrape, "peer_connected", to) < 1 ||
+	       blx__link_drops_large(exam->status, from, to);
 }
 
 static bool has_link(unsigned a, unsigned b, const void *data)

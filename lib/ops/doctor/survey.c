@@ -3,6 +3,7 @@
 
 #include "core/base/error.h"
 #include "ops/base/pager.h"
+#include "ops/doctor/findings_links.h"
 #include "ops/doctor/findings_record.h"
 #include "ops/doctor/findings_modules.h"
 #include "ops/doctor/scrape.h"
@@ -66,7 +67,13 @@ static void add_members(blx_client *client, const json_t *status, json_t *survey
 	size_t i;
 
 	for (i = 0; i < json_array_size(members); i++) {
-		add_metrics(client, blx__field_string(json_array_get(members, i), "name"), survey);
+		const char *name = blx__field_string(json_array_get(members, i), "name");
+
+		/* The long answer would block such a link. Its other direction may not be tested
+		 * yet. */
+		if (!blx__link_drops_large(status, name, own)) {
+			add_metrics(client, name, survey);
+		}
 	}
 	if (json_array_size(members) < 2) {
 		return;

@@ -53,7 +53,8 @@ static json_t *survey_with(const char *member, const char *sample, const char *c
 /* A remedy has no word left that stands for the subject of its finding. */
 static void assert_is_filled(const json_t *finding)
 {
-	static const char *const words[] = {"NAME", "NODE", "UNIT", "ID", "PATH", "GROUP"};
+	static const char *const words[] = {
+		"NAME", "NODE", "UNIT", "ID", "PATH", "GROUP", "HOST", "SIZE", "FAMILY"};
 	const char *remedy = blx__field_string(finding, "remedy");
 
 	for (const char *at = remedy; *at != '\0';) {
@@ -809,6 +810,45 @@ static void assert_says(json_t *survey, const char *text)
 	cr_assert_str_eq(blx__field_string(json_array_get(findings, 0), "text"), text);
 	json_decref(findings);
 	json_decref(survey);
+}
+
+#define LOSS(from, to, percent)                                                                    \
+	"{'from': '" from "', 'to': '" to "', 'fault': 'loss', 'loss_percent': " #percent "}"
+#define HOLE(from, to, version)                                                                    \
+	"{'from': '" from "', 'to': '" to "', 'fault': 'mtu', 'packet_bytes': 1500, "              \
+	"'ip_version': " #version "}"
+#define LINKS(faults) survey_with("", "", "{'status': {'link_faults': [" faults "]}}")
+
+Test(findings, a_link_that_half_works_is_one_finding_for_each_fault)
+{
+	assert_finds(LINKS(""), "");
+	assert_finds(LINKS("{'from': 'b', 'to': 'c', 'fault': 'of a later release'}"), "");
+	assert_finds(LINKS(LOSS("c", "b", 9) "," LOSS("b", "c", 11)), "link-loss");
+	assert_says(LINKS(LOSS("c", "b", 9) "," LOSS("b", "c", 11)),
+		"the link from b to c loses about 11 % of its packets, and about 9 % in the other "
+		"direction");
+	assert_says(
+		LINKS(LOSS("c", "b", 9)), "the link from c to b loses about 9 % of its packets");
+	assert_finds(LINKS(HOLE("c", "b", 4) "," HOLE("b", "c", 4)), "link-mtu quorum");
+	assert_finds(LINKS(HOLE("c", "b", 4) "," LOSS("b", "c", 5)), "link-mtu link-loss quorum");
+	assert_says(LINKS(HOLE("b", "a", 4)),
+		"the link from b to a drops packets of 1500 bytes, and carries small ones: each "
+		"large message blocks it, so the doctor has not read the metrics of b");
+}
+
+#define LINK_TO_C(address, fault)                                                                  \
+	survey_with("", "",                                                                        \
+		"{'status': {'link_faults': [" fault "], 'members': [{'name': 'c', 'role': "       \
+		"'voter', 'connected': true, 'address': '" address "'}]}}")
+
+Test(findings, the_ping_of_a_remedy_has_the_size_of_the_dropped_packets)
+{
+	assert_advises(LINK_TO_C("10.0.0.3:7000", HOLE("b", "c", 4)), "link-mtu",
+		"On b, \"ping -4 -c 3 -M do -s 1472 10.0.0.3\"");
+	assert_advises(LINK_TO_C("[fd00::3]:7000", HOLE("b", "c", 6)), "link-mtu",
+		"On b, \"ping -6 -c 3 -M do -s 1452 fd00::3\"");
+	assert_advises(LINK_TO_C("c.example:7000", LOSS("b", "c", 5)), "link-loss",
+		"On b, \"ping -q -c 200 -i 0.2 c.example\"");
 }
 
 Test(findings, what_is_too_slow_for_the_failover_time_is_named_with_the_time_that_it_needs)
