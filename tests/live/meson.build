@@ -26,6 +26,8 @@ live_link = executable('link', files('rig/link.c'))
 live_env.set('LINK', live_link.full_path())
 test('live-links', find_program('links.sh'), env: live_env, depends: [blixard_exe, live_link],
   suite: 'live', is_parallel: false, timeout: 180)
+test('live-link_faults', find_program('link_faults.sh'), env: live_env, depends: blixard_exe,
+  suite: ['live', 'all'], timeout: 1500)
 test('live-failover', find_program('failover.sh'), env: live_env, depends: [blixard_exe, live_link],
   suite: 'live', is_parallel: false, timeout: 240)
 live_units = executable('live-units', files('units.c'), dependencies: [dep_blixard, dep_threads])
