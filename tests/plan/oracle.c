@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Checks each scheduling pass of a program against a full pass, and aborts if their moves differ.
- * Each scene gets a twin that reads the same trees at the same times, but in which every entry is
- * always due. Link with oracle_link_args.
+ * Checks each scheduling pass of a program against a full pass, and aborts if their moves or waits
+ * differ. Each scene gets a twin that reads the same trees at the same times, but in which every
+ * entry is always due. Link with oracle_link_args.
  */
 #include "oracle.h"
 
@@ -24,6 +24,8 @@ bool oracle_is_off;
 
 static struct twin *twins;
 static struct blx__moves expected;
+static struct blx__waits expected_waits;
+static const struct blx__waits *actual_waits;
 static bool is_expecting;
 
 __typeof__(blx__scene_look) __real_blx__scene_look, __wrap_blx__scene_look;
@@ -40,6 +42,40 @@ static struct twin **twin_find(const struct blx__scene *scene)
 	return at;
 }
 
+static void copy_waits(const struct blx__waits *waits)
+{
+	size_t bucket = 0;
+
+	actual_waits = waits;
+	expected_waits = (struct blx__waits){.now_ns = waits->now_ns};
+	for (const struct blx__leader_wait *wait = NULL;
+		(wait = blx__waits_next(waits, wait, &bucket)) != NULL;) {
+		struct blx__leader_wait *copy = blx__waits_begin(&expected_waits, wait->kind,
+			wait->name, wait->cause, waits->now_ns - wait->since_ns);
+
+		INVARIANT(copy != NULL);
+		copy->progress = wait->progress;
+	}
+}
+
+static void compare_waits(void)
+{
+	size_t bucket = 0;
+
+	for (const struct blx__leader_wait *wait = NULL;
+		(wait = blx__waits_next(&expected_waits, wait, &bucket)) != NULL;) {
+		const struct blx__leader_wait *actual =
+			blx__waits_find(actual_waits, wait->kind, wait->name);
+
+		if (actual == NULL || actual->cause != wait->cause ||
+			actual->since_ns != wait->since_ns) {
+			(void)fprintf(stderr, "wait %d of %s\n", (int)wait->kind, wait->name);
+			IMPOSSIBLE("a scheduling pass has missed a wait of a full pass");
+		}
+	}
+	blx__waits_finish(&expected_waits);
+}
+
 static struct blx__scene *twin_prepare(const struct blx__scene *scene)
 {
 	struct twin *twin = *twin_find(scene);
@@ -52,11 +88,11 @@ static struct blx__scene *twin_prepare(const struct blx__scene *scene)
 	}
 	/* A simulated crash frees the memory of both scenes. A new scene may get the address. */
 	if (scene->tree == NULL) {
-		blx__scene_init(&twin->scene);
+		blx__scene_init(&twin->scene, &expected_waits);
 	}
 	twin->scene.has_member = scene->has_member;
 	twin->scene.share = scene->share;
-	twin->scene.mono_ns = scene->mono_ns;
+	copy_waits(scene->waits);
 	return &twin->scene;
 }
 
@@ -148,6 +184,7 @@ void __wrap_blx__moves_finish(struct blx__moves *moves)
 	if (is_expecting) {
 		is_expecting = false;
 		moves_compare(moves);
+		compare_waits();
 		__real_blx__moves_finish(&expected);
 	}
 	__real_blx__moves_finish(moves);

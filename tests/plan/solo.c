@@ -103,9 +103,9 @@ void solo_pass(void)
 	struct blx__image *image = blx__machine_pin(feed.machine);
 	int rv;
 
-	solo.scene.mono_ns += BLX__NS_PER_S;
+	solo.waits.now_ns += BLX__NS_PER_S;
 	rv = blx__scene_look(&solo.scene, blx__image_tree(image), blx__image_meta(image)->revision,
-		solo.scene.mono_ns, kept_ago, NULL);
+		solo.waits.now_ns, kept_ago, NULL);
 	POST(rv == 0);
 	blx__plan_all(&solo.scene, &solo.moves);
 	blx__image_unref(image);
@@ -125,7 +125,7 @@ size_t solo_end_pass(bool applies)
 void solo_init(unsigned nodes)
 {
 	feed_init(&feed, 1 << 20);
-	blx__scene_init(&solo.scene);
+	blx__scene_init(&solo.scene, &solo.waits);
 	solo_put("config", "version", "%u", (unsigned)blx__format());
 	for (unsigned i = 0; i < nodes; i++) {
 		solo_put_node(i);
@@ -135,5 +135,6 @@ void solo_init(unsigned nodes)
 void solo_finish(void)
 {
 	blx__scene_finish(&solo.scene);
+	blx__waits_finish(&solo.waits);
 	feed_finish(&feed);
 }

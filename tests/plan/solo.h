@@ -10,6 +10,7 @@
 /* Nodes are called n0, n1 and so on. */
 struct solo {
 	struct blx__scene scene;
+	struct blx__waits waits;
 	struct blx__moves moves;           /* of the last pass */
 	int64_t silent_ns[SOLO_NODES_MAX]; /* since the last renewal of each lease */
 };

@@ -45,7 +45,7 @@ bool __wrap_blx__plan_stay(struct blx__scene *scene, const struct blx__scene_ser
 		blx__hand_drop(&hand);
 	}
 	if (sim_mutations.which == SIM_MUTATE_NO_MAINTENANCE) {
-		blx__scene_entry_of(service)->is_suspended = false;
+		((struct blx__scene_service *)service)->is_suspended = false;
 	}
 	return __real_blx__plan_stay(scene, service, moves);
 }

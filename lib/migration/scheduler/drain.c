@@ -44,16 +44,14 @@ static bool went_wrong(
 	size_t i;
 
 	for (i = 0; i < scene->migrated_count; i++) {
-		struct blx__scene_migrated *migrated = scene->migrated[i];
+		const struct blx__scene_migrated *migrated = scene->migrated[i];
 
 		if (!migrated->failed || !blx__colocation_has(scene, service, migrated->service) ||
 			scene->time_ns - migrated->ended_at >= wait_ns) {
 			continue;
 		}
-		if (migrated->noticed_ns == 0) {
-			migrated->noticed_ns = scene->mono_ns;
-		}
-		if (scene->mono_ns - migrated->noticed_ns < wait_ns) {
+		if (blx__waits_elapsed(scene->waits, BLX__WAIT_MIGRATE_AGAIN, migrated->id,
+			    migrated->revision) < wait_ns) {
 			return true;
 		}
 	}

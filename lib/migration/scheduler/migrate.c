@@ -594,8 +594,8 @@ static void step_each(struct blx__scene *scene, struct blx__moves *moves, bool i
 				blx__scene_service_of(scene, scene->migrations[i]->record.service),
 			.moves = moves};
 
-		if (step.seen->noticed_ns == 0) {
-			scene->migrations[i]->noticed_ns = scene->mono_ns;
+		if (step.seen->record.state == BLX_MIGRATION_PREPARING) {
+			(void)blx__migration_preparing_ns(&step);
 		}
 		if ((step.seen->record.state == BLX_MIGRATION_PREPARING) == is_preparing &&
 			(step.service == NULL || !step.service->moved) &&

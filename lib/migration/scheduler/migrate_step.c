@@ -166,6 +166,12 @@ static bool is_of_former_cluster(const struct blx__migration_step *step, const c
 	return node != NULL && node->facts.member == BLX__MEMBER_RECOVERED;
 }
 
+int64_t blx__migration_preparing_ns(const struct blx__migration_step *step)
+{
+	return blx__waits_elapsed(
+		step->scene->waits, BLX__WAIT_PREPARING, step->seen->id, step->seen->revision);
+}
+
 bool blx__migration_is_late(const struct blx__migration_step *step, int64_t grace_ms)
 {
 	const struct blx__migration *record = &step->seen->record;
@@ -178,7 +184,7 @@ bool blx__migration_is_late(const struct blx__migration_step *step, int64_t grac
 	}
 	/* The time of this state may be from the clock of a client, which may be wrong. */
 	if (record->state == BLX_MIGRATION_PREPARING) {
-		return step->scene->mono_ns - step->seen->noticed_ns >= timeout_ms * BLX__NS_PER_MS;
+		return blx__migration_preparing_ns(step) >= timeout_ms * BLX__NS_PER_MS;
 	}
 	if (record->state == BLX_MIGRATION_COPYING) {
 		timeout_ms = blx__migration_copy_ms(record);

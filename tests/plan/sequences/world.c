@@ -7,6 +7,7 @@
 #include "judge.h"
 #include "store/kv/path.h"
 #include "store/record/deployment/deployment.h"
+#include "workload/leader/decide/copies/copies.h"
 #include "workload/leader/decide/deciders.h"
 
 #include <blixard/deployment.h>
@@ -24,6 +25,7 @@ static const char *const hosts[] = {"a", "b", "c", NULL};
 
 /* One scene follows all worlds, so no two changes have the same revision. */
 static struct blx__scene scene;
+static struct blx__waits leader_waits;
 static uint64_t revision;
 
 /* ---- the store ------------------------------------------------------------------ */
@@ -345,25 +347,41 @@ static int64_t kept_ago(const char *node, void *data)
 	return 0;
 }
 
+static void begin_rollout_wait(int64_t elapsed_ns)
+{
+	const char *name = scene.deployments[0]->name;
+	struct blx__deployment record;
+	struct blx__leader_wait *wait;
+	struct blx__key key;
+	const struct blx__item *item;
+
+	POST(blx__key_child("a deployment", BLX__DEPLOYMENTS_DIR, name, &key, NULL) == 0);
+	item = blx__tree_get(scene.tree, key.bytes, key.len);
+	POST(blx__deployment_decode(blx__item_value(item), item->value_len, &record, NULL) == 0);
+	wait = blx__waits_begin(
+		&leader_waits, BLX__WAIT_ROLLOUT, name, blx__rollout_cause_of(&record), elapsed_ns);
+	POST(wait != NULL);
+	wait->progress = UINT64_MAX;
+	blx__deployment_finish(&record);
+}
+
 /* Gives the scene the times that this world's leader remembers. */
 static void look(const struct world *world, bool is_overdue)
 {
 	static const int64_t ages_s[] = {[FRESH] = 0, [RIPE] = 60, [OVERDUE] = 600};
-	struct blx__scene_deployment *entry;
 
-	scene.mono_ns = NOW_NS;
+	leader_waits.now_ns = NOW_NS;
 	POST(blx__scene_look(&scene, world->tree, ++revision, NOW_NS, kept_ago, NULL) == 0);
-	scene.deployments_since_ns = 1;
-	scene.deployments_looked_ns = NOW_NS;
-	entry = scene.deployments[0];
-	entry->recheck_ns = 0;
-	entry->timer = (struct blx__rollout_timer){
-		.progress_ns = is_overdue ? 1 : NOW_NS, .healthy_max = SIZE_MAX};
+	scene.deployments[0]->rest_ns = 0;
+	begin_rollout_wait(is_overdue ? NOW_NS : 0);
 	for (int i = 0; i < NUMBERS_MAX; i++) {
 		if (world->view.copies[i].run != NO_COPY) {
-			blx__scene_entry_of(blx__scene_service_of(&scene, name_of_copy(i)))
-				->copy_seen_ns =
-				NOW_NS - ages_s[world->view.copies[i].age] * BLX__NS_PER_S;
+			const struct blx__scene_service *copy =
+				blx__scene_service_of(&scene, name_of_copy(i));
+
+			POST(blx__waits_begin(&leader_waits, BLX__WAIT_COPY, copy->name,
+				     copy->revision,
+				     ages_s[world->view.copies[i].age] * BLX__NS_PER_S) != NULL);
 		}
 	}
 }
@@ -544,7 +562,7 @@ void world_begin(struct world *ret_world)
 		(void)json_object_set_new(definition, "ports", json_pack("{s:i}", "http", 80));
 	}
 	*ret_world = (struct world){0};
-	blx__scene_init(&scene);
+	blx__scene_init(&scene, &leader_waits);
 	POST(blx__tree_create(&ret_world->tree) == 0);
 	for (int i = 0; i < HOSTS; i++) {
 		put_node(ret_world, i);
@@ -561,6 +579,7 @@ void world_begin(struct world *ret_world)
 void world_end(void)
 {
 	blx__scene_finish(&scene);
+	blx__waits_finish(&leader_waits);
 }
 
 /* ---- for people ----------------------------------------------------------------- */

@@ -151,10 +151,7 @@ bool blx__gates_owner_lacks_unit(struct blx__scene *scene, const struct blx__sce
 	if (service->state != BLX_SERVICE_FAILED) {
 		return false;
 	}
-	if (service->waits_since == 0) {
-		blx__scene_entry_of(service)->waits_since = scene->mono_ns;
-	}
-	if (scene->mono_ns - service->waits_since < FAILURE_SHOWN_NS) {
+	if (blx__scene_waited_ns(scene, BLX__WAIT_FAILURE_SHOWN, service) < FAILURE_SHOWN_NS) {
 		return false;
 	}
 	model = blx__scene_model(scene);
@@ -196,17 +193,13 @@ bool blx__gates_owner_lacks_port(struct blx__scene *scene, const struct blx__sce
 /* ---- explanations ---------------------------------------------------------------- */
 
 /* Returns false if there is nothing to say yet. */
-static bool explain_wait(
-	struct blx__scene *scene, struct blx__scene_service *service, struct blx__why *ret_why)
+static bool explain_wait(struct blx__scene *scene, const struct blx__scene_service *service,
+	struct blx__why *ret_why)
 {
 	char others[48] = "";
 	struct wait wait;
-	bool is_short;
+	bool is_short = blx__scene_waited_ns(scene, BLX__WAIT_GATES, service) < QUIET_NS;
 
-	if (service->waits_since == 0) {
-		service->waits_since = scene->mono_ns;
-	}
-	is_short = scene->mono_ns - service->waits_since < QUIET_NS;
 	if (is_short && !gates_of(scene)->has_causes) {
 		return false;
 	}
@@ -322,7 +315,7 @@ static bool may_explain(struct blx__scene *scene, const struct blx__scene_servic
 void blx__plan_gates(struct blx__scene *scene, struct blx__moves *moves)
 {
 	const struct blx__roll *services = &scene->rolls[BLX__SCENE_SERVICES];
-	struct blx__scene_service *service;
+	const struct blx__scene_service *service;
 	size_t left = EXPLAINED_MAX;
 	size_t passed = 0;
 

@@ -3,7 +3,7 @@ lib_scheduler = static_library('blx-scheduler',
   files(
     'depart.c', 'fence.c', 'gates.c', 'hand.c', 'heal.c', 'health.c', 'lapse.c', 'recovered.c',
     'attested.c', 'boot.c', 'namesakes.c', 'power.c', 'stay.c', 'told.c', 'uses.c',
-    'hand_choose.c', 'service_steps.c', 'stop_order.c',
+    'hand_choose.c', 'service_steps.c', 'stop_order.c', 'waits.c',
     'colocation/members.c', 'colocation/place.c',
     'copies/census.c', 'copies/choose.c', 'copies/contents.c', 'copies/copies.c',
     'copies/deployments.c', 'copies/failures.c', 'copies/inputs.c', 'copies/invariants.c',

@@ -230,15 +230,18 @@ static void order_drop(const struct target *target, bool is_late, struct blx__fe
 	}
 }
 
+/* A host gets no lease during an order, so no other change of its record may restart the wait. */
 static bool order_is_late(const struct target *target)
 {
-	struct blx__scene_power *power = &target->node->power;
+	const struct blx__scene_power *power = &target->node->power;
+	const int64_t order[] = {
+		power->id, power->order, power->is_claimed, power->term, power->at};
 	int64_t limit_ms = BLX__FENCE_CLAIM_MS +
 			   (power->is_claimed ? BLX__FENCE_RUN_MS + BLX__FENCE_SLACK_MS : 0);
 
-	power->noticed_ns = power->noticed_ns != 0 ? power->noticed_ns : target->scene->mono_ns;
 	return power->order != BLX__FENCE_ORDER_NONE &&
-	       target->scene->mono_ns - power->noticed_ns >= limit_ms * (int64_t)BLX__NS_PER_MS;
+	       blx__waits_elapsed(target->scene->waits, BLX__WAIT_FENCE_ORDER, target->node->name,
+		       blx__table_hash(order, sizeof order)) >= limit_ms * (int64_t)BLX__NS_PER_MS;
 }
 
 /* Returns the order that the record should have. */

@@ -46,13 +46,14 @@ void blx__reconcile_init(
 	struct blx__reconcile *reconcile, const struct blx__reconcile_ops *ops, void *data)
 {
 	*reconcile = (struct blx__reconcile){.ops = ops, .data = data};
-	blx__scene_init(&reconcile->scene);
+	blx__scene_init(&reconcile->scene, &reconcile->waits);
 	reconcile->scene.has_member = has_member;
 }
 
 void blx__reconcile_finish(struct blx__reconcile *reconcile)
 {
 	blx__scene_finish(&reconcile->scene);
+	blx__waits_finish(&reconcile->waits);
 }
 
 void blx__reconcile_stir(struct blx__reconcile *reconcile)
@@ -210,6 +211,13 @@ static int64_t silence_ns_of(const struct blx__health_limits *limits, int health
 	return health == BLX_HEALTH_DEGRADED ? limits->degraded_ns : limits->failed_ns;
 }
 
+/* Returns since when this leader waits for the first sign of the host that has this record. */
+static uint64_t seen_ns_of(struct blx__reconcile *reconcile, const struct blx__scene_node *node)
+{
+	return reconcile->looked_ns - (uint64_t)blx__waits_elapsed(&reconcile->waits,
+					      BLX__WAIT_FIRST_RENEWAL, node->name, node->revision);
+}
+
 /* Returns why the host has no lease that it can use; NULL: it may have one. Before its first
  * renewal with this leader, a healthy node gets the time of a lease, and no other node heals. */
 static const char *lease_fault_of(struct blx__reconcile *reconcile, struct blx__scene_node *node)
@@ -219,16 +227,16 @@ static const char *lease_fault_of(struct blx__reconcile *reconcile, struct blx__
 		ops->lease_fault != NULL ? ops->lease_fault(node->name, reconcile->data) : NULL;
 	uint64_t kept_ns = ops->kept_ns(node->name, reconcile->data);
 	bool is_kept = kept_ns >= reconcile->since_ns;
+	uint64_t seen_ns = is_kept ? kept_ns : seen_ns_of(reconcile, node);
 
-	node->seen_ns = node->seen_ns != 0 ? node->seen_ns : reconcile->looked_ns;
 	if (told != NULL) {
 		return told;
 	}
 	if (!is_kept && node->facts.health != BLX_HEALTH_HEALTHY) {
 		return BLX__LEASE_NOT_RENEWED;
 	}
-	return age_at(reconcile->since_ns, reconcile->looked_ns,
-		       is_kept ? kept_ns : node->seen_ns) >= node->facts.lease * BLX__NS_PER_MS
+	return age_at(reconcile->since_ns, reconcile->looked_ns, seen_ns) >=
+			       node->facts.lease * BLX__NS_PER_MS
 		       ? BLX__LEASE_NOT_RENEWED
 		       : NULL;
 }
@@ -244,8 +252,10 @@ static void judge_attestation(struct blx__reconcile *reconcile, const struct blx
 		return;
 	}
 	ops->attester(node->name, &attester, reconcile->data);
-	if (!attester.has_attested && attester.heard_ns < node->seen_ns) {
-		attester.heard_ns = node->seen_ns;
+	if (!attester.has_attested) {
+		uint64_t seen_ns = seen_ns_of(reconcile, node);
+
+		attester.heard_ns = attester.heard_ns > seen_ns ? attester.heard_ns : seen_ns;
 	}
 	blx__attester_judge(&attester, node->facts.lease, reconcile->looked_ns, heard);
 }
@@ -458,7 +468,6 @@ static void look(
 	if (reconcile->ops->share != NULL) {
 		scene->share = reconcile->ops->share(reconcile->data);
 	}
-	scene->mono_ns = (int64_t)reconcile->ops->mono_ns(reconcile->data);
 	scene->share.is_remote = reconcile->term == BLX__RECONCILE_REMOTE;
 	reconcile->power_ns = 0;
 	reconcile->is_current = reconcile->is_current ||
@@ -479,6 +488,26 @@ static void look(
 	if (!scene->share.is_remote) {
 		look_at_nodes(reconcile, passed_ns);
 	}
+	blx__waits_prune(&reconcile->waits, scene);
+}
+
+static bool is_of_rollout(const struct blx__leader_wait *wait, const void *data)
+{
+	(void)data;
+	return wait->kind == BLX__WAIT_ROLLOUT;
+}
+
+/* The waits count the time in which this member leads with a majority. A rollout may have made
+ * progress under the leader of a term in between. */
+static void advance_waits(struct blx__reconcile *reconcile, uint64_t term, uint64_t now)
+{
+	if (term != 0 && reconcile->term != 0) {
+		reconcile->waits.now_ns += (int64_t)(now - reconcile->ticked_ns);
+	}
+	reconcile->ticked_ns = now;
+	if (term != BLX__RECONCILE_REMOTE && term > reconcile->elected_term + 1) {
+		blx__waits_end_if(&reconcile->waits, is_of_rollout, NULL);
+	}
 }
 
 void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
@@ -487,6 +516,7 @@ void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
 	struct blx__image *image;
 	uint64_t passed_ns;
 
+	advance_waits(reconcile, term, now);
 	if (term != 0 && term != BLX__RECONCILE_REMOTE && term != reconcile->elected_term) {
 		reconcile->elected_term = term;
 		reconcile->elected_ns = now;

@@ -5,9 +5,9 @@
  * require the state they are based on. A transaction with an outdated view fails, and the
  * next run decides again.
  *
- * Beside the decoded records, the loop remembers only when this member began to lead: a new leader
- * gives every node its full time, less what its predecessor has waited (handover.h). It reaches
- * everything else through a table of functions. Loop thread only.
+ * Beside the decoded records, the loop remembers its waits (decide/waits.h), and when this member
+ * began to lead: a new leader gives every node its full time, less what its predecessor has waited
+ * (handover.h). It reaches everything else through a table of functions. Loop thread only.
  */
 #ifndef BLX_HOST_RECONCILE_H
 #define BLX_HOST_RECONCILE_H
@@ -74,6 +74,7 @@ struct blx__reconcile {
 	/* The latest term in which it has led the system group, and when that began. */
 	uint64_t elected_term;
 	uint64_t elected_ns;
+	uint64_t ticked_ns;
 	uint64_t looked_ns;
 	uint64_t pause_ns;  /* from then to the next run, without a change; 0: the default */
 	bool is_prepared;   /* the scene has read most records, in this term */
@@ -83,6 +84,7 @@ struct blx__reconcile {
 	unsigned under_way; /* number of transactions */
 	size_t next_node;   /* index of the node whose health is checked next */
 	struct blx__scene scene;
+	struct blx__waits waits;
 	uint64_t changed; /* counter: transactions applied */
 };
 

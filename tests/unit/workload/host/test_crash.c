@@ -30,6 +30,7 @@ struct host {
 
 static struct {
 	struct blx__scene scene;
+	struct blx__waits waits;
 	struct host hosts[HOSTS];
 	bool is_transient; /* the unit is unloaded when it ends, whatever it came to */
 	uint64_t lives_ns; /* from its start to the crash */
@@ -169,7 +170,7 @@ static void begin(bool is_transient, uint64_t lives_ns, int failures_max)
 	world.is_transient = is_transient;
 	world.lives_ns = lives_ns;
 	fleet_init(10 * S);
-	blx__scene_init(&world.scene);
+	blx__scene_init(&world.scene, &world.waits);
 	for (i = 0; i < HOSTS; i++) {
 		struct host *host = &world.hosts[i];
 		char path[] = "/:nodes/A";
@@ -206,6 +207,7 @@ static void end(void)
 		fleet_host_finish(&host->base);
 	}
 	blx__scene_finish(&world.scene);
+	blx__waits_finish(&world.waits);
 	fleet_finish();
 }
 

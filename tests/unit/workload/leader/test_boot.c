@@ -17,6 +17,7 @@ static struct {
 	uint64_t revision;
 	int64_t silent_ms;
 	struct blx__scene scene;
+	struct blx__waits waits;
 	struct blx__moves moves;
 } world;
 
@@ -46,7 +47,7 @@ static void begin(void)
 {
 	memset(&world, 0, sizeof world);
 	cr_assert_eq(blx__tree_create(&world.tree), 0);
-	blx__scene_init(&world.scene);
+	blx__scene_init(&world.scene, &world.waits);
 	put(":config", "version", "6");
 	put(":nodes", "a", "{\"member\":1,\"lease\":4000,\"lease_boot\":7}");
 	put(":nodes", "b", "{\"member\":2,\"lease\":4000}");
@@ -56,6 +57,7 @@ static void end(void)
 {
 	blx__moves_finish(&world.moves);
 	blx__scene_finish(&world.scene);
+	blx__waits_finish(&world.waits);
 	blx__tree_unref(world.tree);
 }
 

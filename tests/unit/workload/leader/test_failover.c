@@ -26,6 +26,7 @@ static struct {
 	unsigned nodes;
 	unsigned services;
 	struct blx__scene scene;
+	struct blx__waits waits;
 	size_t moves; /* of the last look */
 } world;
 
@@ -207,7 +208,7 @@ static void begin(uint64_t seed)
 	world.nodes = (unsigned)(2 + upto(NODES_MAX - 2));
 	world.services = (unsigned)(1 + upto(SERVICES_MAX - 1));
 	cr_assert_eq(blx__tree_create(&world.tree), 0);
-	blx__scene_init(&world.scene);
+	blx__scene_init(&world.scene, &world.waits);
 	if (has_colocations()) {
 		cr_assert_eq(blx__tree_put(&world.tree,
 				     blx__item_create((const uint8_t *)BLX__SETTING_VERSION_KEY,
@@ -227,6 +228,7 @@ static void begin(uint64_t seed)
 static void end(void)
 {
 	blx__scene_finish(&world.scene);
+	blx__waits_finish(&world.waits);
 	blx__tree_unref(world.tree);
 }
 
@@ -255,6 +257,7 @@ static void fail_over(unsigned victim)
 		world.now += step;
 		if (upto(30) == 0) {
 			blx__scene_finish(&world.scene);
+			blx__waits_finish(&world.waits);
 			world.kept_ago[victim] = 0;
 		}
 		look();

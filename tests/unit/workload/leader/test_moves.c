@@ -24,6 +24,7 @@ static struct {
 	int64_t leads_ago;
 	char removed; /* the node that is of no member any more */
 	struct blx__scene scene;
+	struct blx__waits waits;
 	char from[BLX_NAME_SIZE]; /* of the last move that takes something */
 	size_t moves;             /* of the last look */
 	const char *cleared; /* the node whose record a client replaces before moves are applied */
@@ -94,7 +95,7 @@ static void begin(void)
 	memset(&world, 0, sizeof world);
 	world.now = 1000 * S;
 	cr_assert_eq(blx__tree_create(&world.tree), 0);
-	blx__scene_init(&world.scene);
+	blx__scene_init(&world.scene, &world.waits);
 	world.scene.has_member = has_member;
 	for (i = 0; i < 3; i++) {
 		char name[2] = {(char)('a' + i), '\0'};
@@ -108,6 +109,7 @@ static void begin(void)
 static void end(void)
 {
 	blx__scene_finish(&world.scene);
+	blx__waits_finish(&world.waits);
 	blx__tree_unref(world.tree);
 }
 

@@ -17,6 +17,7 @@ static struct world {
 	struct blx__tree *tree;
 	uint64_t revision;
 	struct blx__scene scene;
+	struct blx__waits waits;
 	int64_t now;
 	int64_t term;
 	int64_t kept_ago[NODES];
@@ -81,7 +82,7 @@ static void begin(void)
 			.stop_agreed = 5000}};
 	cr_assert_eq(blx__tree_create(&world.tree), 0);
 	cr_assert_eq(blx__tree_put(&world.tree, item_of(":config", "version", "5")), 0);
-	blx__scene_init(&world.scene);
+	blx__scene_init(&world.scene, &world.waits);
 	for (size_t i = 0; i < NODES; i++) {
 		world.members[i] = (struct blx__power_member){names[i], true, true};
 		world.nodes[i] = (struct blx__host){
@@ -94,6 +95,7 @@ static void begin(void)
 static void end(void)
 {
 	blx__scene_finish(&world.scene);
+	blx__waits_finish(&world.waits);
 	blx__tree_unref(world.tree);
 }
 
@@ -104,7 +106,7 @@ static int look(void)
 	struct blx__moves *moves = calloc(1, sizeof *moves);
 	const struct blx__item *item;
 
-	world.scene.mono_ns = world.now;
+	world.waits.now_ns = world.now;
 	cr_assert_eq(blx__scene_look(
 			     &world.scene, world.tree, world.revision, world.now, kept_ago, NULL),
 		0);

@@ -14,18 +14,20 @@
 static struct blx__tree *tree;
 static uint64_t revision;
 static struct blx__scene kept;
+static struct blx__waits waits; /* their time stands still */
 
 static void begin(void)
 {
 	scarce_begin(0);
 	churn_begin();
 	cr_assert_eq(blx__tree_create(&tree), 0);
-	blx__scene_init(&kept);
+	blx__scene_init(&kept, &waits);
 }
 
 static void end(void)
 {
 	blx__scene_finish(&kept);
+	blx__waits_finish(&waits);
 	blx__tree_unref(tree);
 }
 
@@ -90,7 +92,7 @@ static void compare(void)
 	struct blx__scene fresh;
 	size_t i;
 
-	blx__scene_init(&fresh);
+	blx__scene_init(&fresh, &waits);
 	fresh.next_checked = kept.next_checked;
 	cr_assert(look(&fresh));
 	blx__queue_fill(&fresh);

@@ -22,7 +22,7 @@
  *
  * A copy is healthy once it has been ready for update.healthy_for. The decider withdraws a ready
  * copy only while the minimum of other copies is healthy, and that transaction depends on their
- * records. All times are the leader's own, so a new leader begins each wait again.
+ * records. All times are waits of the leader (waits.h).
  */
 #ifndef BLX_PLAN_COPIES_H
 #define BLX_PLAN_COPIES_H
@@ -102,6 +102,7 @@ struct blx__copies {
 	const struct blx__version *versions[BLX__TEMPLATE_ROLES]; /* NULL: there is none */
 	struct blx__service templates[BLX__TEMPLATE_ROLES];
 	enum blx__rollout_state state;
+	uint64_t rollout_cause; /* of BLX__WAIT_ROLLOUT */
 	struct blx__copy *list; /* owned */
 	size_t count;
 	const struct blx__scene_service *vip; /* deployment/vip.h; NULL: none */
@@ -150,7 +151,8 @@ struct blx__copies {
 static inline bool blx__copy_is_older(
 	const struct blx__copies *copies, const struct blx__copy *copy, int64_t ms)
 {
-	return copies->scene->mono_ns - copy->service->copy_seen_ns >= ms * BLX__NS_PER_MS;
+	return blx__scene_waited_ns(copies->scene, BLX__WAIT_COPY, copy->service) >=
+	       ms * BLX__NS_PER_MS;
 }
 
 static inline bool blx__copy_is_active(const struct blx__copy *copy)
@@ -163,6 +165,11 @@ static inline bool blx__rollout_is_on_trial(const struct blx__copies *copies)
 {
 	return copies->versions[BLX__STABLE] != NULL;
 }
+
+/* ---- deployments.c ---- */
+
+/* Returns the cause of BLX__WAIT_ROLLOUT: a digest of all that restarts the deadline. */
+uint64_t blx__rollout_cause_of(const struct blx__deployment *record);
 
 /* ---- states.c ---- */
 

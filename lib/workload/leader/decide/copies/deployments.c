@@ -23,9 +23,6 @@
  * that host is mended. */
 #define RECHECK_FAULT_NS BLX__NS_PER_S
 
-/* After such a pause between two looks, another member may have led. */
-#define PAUSE_NS (10 * BLX__NS_PER_S)
-
 /* The services whose names begin like those of a deployment's copies. */
 struct range {
 	struct blx__scene_service **first;
@@ -70,11 +67,10 @@ static uint64_t note_copies(const struct blx__scene *scene, struct range range)
 	uint64_t digest = 1;
 
 	for (size_t i = 0; i < range.count; i++) {
-		struct blx__scene_service *service = range.first[i];
+		const struct blx__scene_service *service = range.first[i];
 
 		if (blx__scene_has_deployment(service)) {
-			service->copy_seen_ns =
-				service->copy_seen_ns != 0 ? service->copy_seen_ns : scene->mono_ns;
+			(void)blx__scene_waited_ns(scene, BLX__WAIT_COPY, service);
 			digest = mix(digest, service->revision);
 		}
 	}
@@ -167,23 +163,32 @@ static void note_figures(const struct blx__copies *copies)
 
 /* The deadline restarts with another version or deadline, a promotion, a pause, a stop, and a try
  * on a further node. */
-static void restart_timer_if_due(const struct blx__copies *copies)
+uint64_t blx__rollout_cause_of(const struct blx__deployment *record)
 {
-	const struct blx__version *target = copies->versions[BLX__TARGET];
-	struct blx__rollout_timer *timer = &copies->entry->timer;
+	const struct blx__version *target;
 	uint64_t digest = 1;
 
-	if (target != NULL) {
-		digest = mix(mix(digest, (uint64_t)target->version), (uint64_t)target->created_at);
-		digest = mix(mix(digest, target->promoted != 0), copies->record.paused != 0);
-		digest = mix(digest, (uint64_t)copies->record.update.deadline);
-		digest = mix(digest, json_object_size(json_object_get(target->json, "failed_on"))) |
-			 1;
+	if (blx__deployment_is_idle(record)) {
+		return digest;
 	}
-	if (timer->digest != 0 && timer->digest != digest) {
-		*timer = (struct blx__rollout_timer){.progress_ns = 0};
+	target = blx__deployment_target(record);
+	digest = mix(mix(digest, (uint64_t)target->version), (uint64_t)target->created_at);
+	digest = mix(mix(digest, target->promoted != 0), record->paused != 0);
+	digest = mix(digest, (uint64_t)record->update.deadline);
+	return mix(digest, json_object_size(json_object_get(target->json, "failed_on")));
+}
+
+/* Nobody asks for the wait during a pause, after which the cause is the old one again. */
+static void note_rollout_cause(struct blx__copies *copies)
+{
+	struct blx__waits *waits = copies->scene->waits;
+	const struct blx__leader_wait *wait =
+		blx__waits_find(waits, BLX__WAIT_ROLLOUT, copies->name);
+
+	copies->rollout_cause = blx__rollout_cause_of(&copies->record);
+	if (wait != NULL && wait->cause != copies->rollout_cause) {
+		blx__waits_end(waits, BLX__WAIT_ROLLOUT, copies->name);
 	}
-	timer->digest = digest;
 }
 
 static bool begin_decision(struct blx__copies *copies)
@@ -192,7 +197,7 @@ static bool begin_decision(struct blx__copies *copies)
 		if (!read_record(copies)) {
 			return false;
 		}
-		restart_timer_if_due(copies);
+		note_rollout_cause(copies);
 	}
 	return blx__copies_take_census(copies);
 }
@@ -255,6 +260,12 @@ static void end_orphans(struct blx__scene *scene, struct blx__moves *moves)
 	}
 }
 
+static bool has_rested(const struct blx__scene *scene, const struct blx__scene_deployment *entry)
+{
+	return blx__waits_elapsed(scene->waits, BLX__WAIT_RECHECK, entry->name, entry->revision) >=
+	       entry->rest_ns;
+}
+
 void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves)
 {
 	size_t first = scene->next_deployment;
@@ -266,11 +277,6 @@ void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves)
 		!blx__deployments_are_allowed(scene->tree)) {
 		return;
 	}
-	if (scene->deployments_since_ns == 0 ||
-		scene->mono_ns - scene->deployments_looked_ns > PAUSE_NS) {
-		scene->deployments_since_ns = scene->mono_ns;
-	}
-	scene->deployments_looked_ns = scene->mono_ns;
 	nodes = digest_of_nodes(scene);
 	sources = digest_of_sources(scene->tree);
 	for (size_t i = 0; i < scene->deployments_count; i++) {
@@ -283,12 +289,13 @@ void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves)
 		}
 		digest = mix(entry->has_sources ? nodes ^ sources : nodes, entry->copies_digest);
 		if (left > 0 && !blx__moves_full(moves) &&
-			(digest != entry->digest || scene->mono_ns >= entry->recheck_ns)) {
+			(digest != entry->digest || has_rested(scene, entry))) {
 			left--;
 			scene->next_deployment = at + 1;
 			entry->digest = digest;
-			entry->recheck_ns =
-				scene->mono_ns + decide(scene, moves, entry->name, entry);
+			entry->rest_ns = decide(scene, moves, entry->name, entry);
+			(void)blx__waits_begin(
+				scene->waits, BLX__WAIT_RECHECK, entry->name, entry->revision, 0);
 		}
 	}
 	end_orphans(scene, moves);

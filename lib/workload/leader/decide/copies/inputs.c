@@ -145,10 +145,13 @@ static void leave_stale_contents(struct blx__copies *copies, const struct blx__c
 static bool keep_contents(struct blx__copies *copies, const struct blx__contents *target)
 {
 	struct blx__scene_deployment *entry = copies->entry;
+	struct blx__waits *waits = copies->scene->waits;
 	size_t before = copies->moves->count;
 	struct blx__contents stable;
 
-	if (entry->keep_tries >= KEEP_TRIES_MAX && copies->scene->mono_ns < entry->keep_again_ns) {
+	if (entry->keep_tries >= KEEP_TRIES_MAX &&
+		blx__waits_elapsed(waits, BLX__WAIT_KEEP_RETRY, entry->name, entry->revision) <
+			KEEP_RETRY_NS) {
 		return false;
 	}
 	if (!target->is_contradicted) {
@@ -162,7 +165,7 @@ static bool keep_contents(struct blx__copies *copies, const struct blx__contents
 		return true;
 	}
 	entry->keep_tries = copies->moves->count > before ? entry->keep_tries + 1 : 0;
-	entry->keep_again_ns = copies->scene->mono_ns + KEEP_RETRY_NS;
+	(void)blx__waits_begin(waits, BLX__WAIT_KEEP_RETRY, entry->name, entry->revision, 0);
 	return copies->moves->count > before;
 }
 

@@ -395,24 +395,23 @@ static bool has_download_just_failed(const struct blx__copies *copies)
  * new version. */
 static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX])
 {
-	struct blx__rollout_timer *timer = &copies->entry->timer;
-	const struct blx__scene *scene = copies->scene;
-	size_t healthy = copies->proven;
+	struct blx__waits *waits = copies->scene->waits;
+	uint64_t cause = copies->rollout_cause;
 	bool lacks_node = (copies->waits_for == BLX__WAITS_FOR_CAPACITY ||
 				  copies->waits_for == BLX__WAITS_FOR_PROGRAM) &&
 			  (copies->is_blocked || copies->outdated == 0);
 	int64_t waited_ms;
 
 	if (copies->updated == copies->proven && !lacks_node && !copies->is_held) {
-		timer->progress_ns = 0;
+		blx__waits_end(waits, BLX__WAIT_ROLLOUT, copies->name);
 		return false;
 	}
-	if (timer->progress_ns < scene->deployments_since_ns || healthy > timer->healthy_max ||
-		has_download_just_failed(copies)) {
-		timer->progress_ns = scene->mono_ns;
+	if (has_download_just_failed(copies)) {
+		(void)blx__waits_begin(waits, BLX__WAIT_ROLLOUT, copies->name, cause, 0);
 	}
-	timer->healthy_max = healthy > timer->healthy_max ? healthy : timer->healthy_max;
-	waited_ms = (scene->mono_ns - timer->progress_ns) / BLX__NS_PER_MS;
+	blx__waits_note_progress(waits, BLX__WAIT_ROLLOUT, copies->name, cause, copies->proven);
+	waited_ms =
+		blx__waits_elapsed(waits, BLX__WAIT_ROLLOUT, copies->name, cause) / BLX__NS_PER_MS;
 	if ((waited_ms >= INPUTS_DEADLINE_MS && copies->is_blocked &&
 		    blx__rollout_is_on_trial(copies) && blx__rollout_lacks_inputs(copies, NULL)) ||
 		(waited_ms >= PROGRAM_DEADLINE_MS && is_stuck(copies) &&

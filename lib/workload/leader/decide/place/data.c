@@ -207,10 +207,7 @@ static bool explain_reports(
 
 static bool is_quiet(const struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	if (service->waits_since == 0) {
-		blx__scene_entry_of(service)->waits_since = scene->mono_ns;
-	}
-	return scene->mono_ns - service->waits_since < QUIET_NS;
+	return blx__scene_waited_ns(scene, BLX__WAIT_DATA_REPORTS, service) < QUIET_NS;
 }
 
 static bool explain_wait(struct blx__hand *hand, const struct blx__scene_service *service,

@@ -14,8 +14,6 @@ struct change {
 	void *entry;
 	bool enters;
 	int code;
-	const void *left_node;              /* the entry of the last node that has left; or NULL */
-	struct blx__scene_power left_power; /* which it had then */
 };
 
 static void index_by_key(struct change *change, enum blx__scene_index index, uint64_t key)
@@ -109,27 +107,10 @@ static void follow_use(struct change *change)
 }
 
 /* The services of a node that is not steady are due already. */
-/* A host gets no lease during an order, so no other change of its record may restart that time. */
-static void keep_order_time(struct change *change, struct blx__scene_node *node)
-{
-	const struct blx__scene_power *was = &change->left_power;
-	struct blx__scene_power *power = &node->power;
-
-	if (!change->enters) {
-		change->left_node = node;
-		change->left_power = *power;
-	} else if (change->left_node == node && power->order == was->order &&
-		   power->is_claimed == was->is_claimed && power->term == was->term &&
-		   power->at == was->at) {
-		power->noticed_ns = was->noticed_ns;
-	}
-}
-
 static void follow_node(struct change *change)
 {
 	struct blx__scene_node *node = change->entry;
 
-	keep_order_time(change, node);
 	if (node->claimed) {
 		const uint64_t pair[] = {blx__index_key(node->name), (uint64_t)node->facts.member};
 
@@ -311,6 +292,7 @@ static void add_reported(struct blx__scene *scene)
 /* Forgets the moves of the last pass, which may have failed. */
 static void reset_service(struct blx__scene *scene, struct blx__scene_service *service)
 {
+	blx__scene_find_nodes(scene, service);
 	if (service->share_version != scene->share.version) {
 		service->share_version = scene->share.version;
 		service->is_foreign = !blx__scene_holds(scene, service->name);

@@ -256,7 +256,7 @@ static int take_item(const struct blx__item *item, bool is_removed, void *data)
 	entry = roll->list[at];
 	leave(update, entry);
 	blx__roll_wake(roll, entry);
-	memset(entry, 0, kind->size - kind->kept);
+	memset(entry, 0, kind->size);
 	rv = is_removed ? BLX_ENOENT : kind->take(item, entry);
 	head.revision = rv == 0 ? item->mod_revision : 0;
 	memcpy(entry, &head, sizeof head);

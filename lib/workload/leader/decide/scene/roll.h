@@ -25,7 +25,6 @@ struct blx__roll_kind {
 	int (*take)(const struct blx__item *item, void *entry);
 	/* Selects the entries that the roll counts. May be NULL. */
 	bool (*is_counted)(const void *entry);
-	size_t kept; /* the last bytes of an entry, which outlast a change of its record */
 };
 
 /* A zeroed roll is empty. */

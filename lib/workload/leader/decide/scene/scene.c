@@ -16,9 +16,9 @@
 
 #include <string.h>
 
-void blx__scene_init(struct blx__scene *scene)
+void blx__scene_init(struct blx__scene *scene, struct blx__waits *waits)
 {
-	*scene = (struct blx__scene){.tree = NULL};
+	*scene = (struct blx__scene){.waits = waits};
 }
 
 void blx__scene_finish(struct blx__scene *scene)
@@ -33,7 +33,7 @@ void blx__scene_finish(struct blx__scene *scene)
 	for (i = 0; i < BLX__SCENE_ROLLS; i++) {
 		blx__roll_finish(&scene->rolls[i]);
 	}
-	blx__scene_init(scene);
+	blx__scene_init(scene, scene->waits);
 }
 
 /* ---- lookups -------------------------------------------------------------------- */
@@ -67,33 +67,39 @@ const struct blx__scene_vm *blx__scene_vm_of(const struct blx__scene *scene, con
 	return vm != NULL && vm->is_managed ? vm : NULL;
 }
 
-/* Tries the index *hint before it searches, and corrects the hint. */
+/* Tries the index of the hint before it searches. */
 static const struct blx__scene_node *find_again(
-	const struct blx__scene *scene, const char *name, size_t *hint)
+	const struct blx__scene *scene, const char *name, size_t hint)
 {
-	if (*hint < scene->nodes_count && strcmp(scene->nodes[*hint]->name, name) == 0) {
-		return scene->nodes[*hint];
-	}
-	*hint = blx__roll_seek(&scene->rolls[BLX__SCENE_NODES], name);
-	return *hint < scene->nodes_count && strcmp(scene->nodes[*hint]->name, name) == 0
-		       ? scene->nodes[*hint]
-		       : NULL;
+	return hint < scene->nodes_count && strcmp(scene->nodes[hint]->name, name) == 0
+		       ? scene->nodes[hint]
+		       : blx__roll_find(&scene->rolls[BLX__SCENE_NODES], name);
 }
 
 const struct blx__scene_node *blx__scene_owner_of(
 	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	struct blx__scene_service *entry = blx__scene_entry_of(service);
-
-	return find_again(scene, entry->owner, &entry->owner_hint);
+	return service->owner[0] != '\0' ? find_again(scene, service->owner, service->owner_hint)
+					 : NULL;
 }
 
 const struct blx__scene_node *blx__scene_last_node_of(
 	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	struct blx__scene_service *entry = blx__scene_entry_of(service);
+	return service->seen_node[0] != '\0'
+		       ? find_again(scene, service->seen_node, service->last_hint)
+		       : NULL;
+}
 
-	return find_again(scene, entry->seen_node, &entry->last_hint);
+void blx__scene_find_nodes(const struct blx__scene *scene, struct blx__scene_service *service)
+{
+	const struct blx__scene_node *owner = blx__scene_owner_of(scene, service);
+	const struct blx__scene_node *last;
+
+	service->owner_hint = owner != NULL ? owner->index : 0;
+	service->last_hint = owner != NULL ? owner->index : service->last_hint;
+	last = blx__scene_last_node_of(scene, service);
+	service->last_hint = last != NULL ? last->index : 0;
 }
 
 bool blx__scene_has_migration(const struct blx__scene *scene, const char *id)

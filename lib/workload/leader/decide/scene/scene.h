@@ -12,6 +12,7 @@
 #include "core/base/table.h"
 #include "workload/leader/decide/health.h"
 #include "workload/leader/decide/scene/roll.h"
+#include "workload/leader/decide/waits.h"
 #include "placement/model.h"
 #include "placement/order.h"
 #include "store/kv/tree.h"
@@ -82,7 +83,6 @@ struct blx__scene_service {
 	int64_t data_token; /* likewise, with their data; 0: the record says where it may start */
 	int64_t gate_digest_due; /* that the record should get; 0: none */
 	bool is_unfenced;        /* adopted, and its host has not reported it under the guard */
-	int64_t waits_since;     /* by mono_ns, with this record; 0: no wait has begun */
 	uint64_t use_digest;     /* of service/use.h, like the next two */
 	uint32_t use_ports_digest;
 	uint32_t unit_hash;
@@ -112,7 +112,6 @@ struct blx__scene_service {
 	int64_t inputs_digest;
 	int64_t outdated_inputs; /* its inputs_digest, if its secrets or files have changed; else 0
 				  */
-	int64_t copy_seen_ns;    /* by mono_ns, with this record; 0: not yet */
 	char copy_node[BLX_NAME_SIZE]; /* that it is pinned to */
 	char colocation[BLX_NAME_SIZE];
 	size_t size;                                  /* of its record */
@@ -122,7 +121,7 @@ struct blx__scene_service {
 	struct blx__table_link by_partner;
 	struct blx__table_link by_colocation;
 	struct blx__table_link by_unit;
-	/* The indexes at which the last searches ended. They may be outdated. */
+	/* The indexes of its owner and its last node when it was last due. They may be outdated. */
 	size_t owner_hint;
 	size_t last_hint;
 };
@@ -135,9 +134,9 @@ struct blx__scene_power {
 	bool is_claimed;
 	bool is_off;
 	bool lacks_units; /* so it runs no agents of others */
+	int64_t id;
 	int64_t term;
 	int64_t at;
-	int64_t noticed_ns; /* by mono_ns, with this record; 0: not yet */
 };
 
 /* The claims of a node's capacity in this look (place/chain.h). */
@@ -171,7 +170,6 @@ struct blx__scene_node {
 	int64_t lease_ms; /* 0: unknown; the longest lease counts */
 	int64_t drain_deadline;
 	int64_t fenced_stop;
-	uint64_t seen_ns; /* since when this leader knows this record; 0: not noted yet */
 	struct blx__health_facts facts;
 	struct blx__scene_power power;
 };
@@ -180,7 +178,6 @@ struct blx__scene_migration {
 	char id[BLX_NAME_SIZE];
 	uint64_t revision;
 	struct blx__migration record; /* extra is NULL */
-	int64_t noticed_ns; /* by mono_ns, when a look first found this revision; 0: not yet */
 };
 
 /* Returns how many ns ago the node last renewed its lease. */
@@ -196,8 +193,7 @@ struct blx__scene_migrated {
 	char service[BLX_NAME_SIZE];
 	char to[BLX_NAME_SIZE];
 	int64_t ended_at;
-	int64_t noticed_ns; /* by mono_ns, when it first delayed a migration; 0: not yet */
-	bool failed;        /* and the leader had planned it */
+	bool failed; /* and the leader had planned it */
 	bool copy_failed;
 };
 
@@ -230,31 +226,21 @@ struct blx__scene_reservation {
 	char node[BLX_NAME_SIZE];
 };
 
-/* The deadline of a rollout. It outlasts changes of the record, so that scaling does not restart
- * it. */
-struct blx__rollout_timer {
-	uint64_t digest;     /* of the changes that restart it; 0: unknown */
-	int64_t progress_ns; /* by mono_ns, from when the deadline counts; 0: it does not */
-	size_t healthy_max;  /* the most copies of the target that were healthy so far */
-};
-
-/* What scheduler/copies remembers while the record stays as it is. Times are by mono_ns. */
+/* What scheduler/copies remembers while the record stays as it is. */
 struct blx__scene_deployment {
 	char name[BLX_NAME_SIZE];
 	uint64_t revision;
 	uint64_t digest;        /* of its copies and of the nodes, at the last decision */
 	uint64_t copies_digest; /* of its copies now; 0: unknown */
-	int64_t recheck_ns;     /* until then, only another digest needs a decision */
+	int64_t rest_ns;        /* for this long, only another digest needs a decision */
 	/* For copies/inputs.c. */
-	bool has_sources;      /* its target names secrets or files */
-	unsigned held_passes;  /* in which its copies have waited for their inputs */
-	unsigned keep_tries;   /* passes in a row that have tried to keep contents */
-	int64_t keep_again_ns; /* when the next one is due, after too many */
+	bool has_sources;     /* its target names secrets or files */
+	unsigned held_passes; /* in which its copies have waited for their inputs */
+	unsigned keep_tries;  /* passes in a row that have tried to keep contents */
 	/* As of the last decision, for the metrics. */
-	size_t wanted;                   /* copies that are to run */
-	bool has_failed;                 /* the last version of an operator */
-	bool is_waiting;                 /* for capacity, its minimum or a promotion */
-	struct blx__rollout_timer timer; /* last */
+	size_t wanted;   /* copies that are to run */
+	bool has_failed; /* the last version of an operator */
+	bool is_waiting; /* for capacity, its minimum or a promotion */
 };
 
 /* job/job.h */
@@ -337,13 +323,13 @@ enum blx__scene_roll {
 };
 
 struct blx__scene {
+	struct blx__waits *waits; /* borrowed from the creator of the scene */
 	/* of this look, borrowed until the next */
 	const struct blx__tree *tree;
 	blx__kept_ago kept_ago;
 	void *data;
 	blx__has_member has_member;    /* set by the creator of the scene; may be NULL */
 	struct blx__scene_share share; /* likewise, before each look */
-	int64_t mono_ns;               /* likewise; time_ns pauses after a clock is set back */
 	uint64_t revision;             /* of the system group */
 	int64_t time_ns;
 	blx_place_model *model; /* owned; NULL: not needed yet */
@@ -390,20 +376,18 @@ struct blx__scene {
 	bool recovered;   /* a host of the cluster before the recovery may still run any service */
 	struct blx__health_limits limits;
 	size_t drain_parallel;
-	bool has_unit_reports;         /* the cluster version allows them */
-	bool has_waivers;              /* likewise */
-	bool has_colocations;          /* likewise */
-	bool has_use_ports;            /* likewise */
-	bool has_host_members;         /* likewise */
-	bool has_outcomes;             /* likewise */
-	size_t next_explained;         /* index of the service at which decide/gates.c continues */
-	size_t next_checked;           /* index of the next service whose constraints are checked */
-	size_t next_deployment;        /* index of the next one to decide for */
-	int64_t deployments_looked_ns; /* by mono_ns: the last look at them */
-	int64_t deployments_since_ns;  /* and the first one since a pause */
+	bool has_unit_reports;  /* the cluster version allows them */
+	bool has_waivers;       /* likewise */
+	bool has_colocations;   /* likewise */
+	bool has_use_ports;     /* likewise */
+	bool has_host_members;  /* likewise */
+	bool has_outcomes;      /* likewise */
+	size_t next_explained;  /* index of the service at which decide/gates.c continues */
+	size_t next_checked;    /* index of the next service whose constraints are checked */
+	size_t next_deployment; /* index of the next one to decide for */
 };
 
-void blx__scene_init(struct blx__scene *scene);
+void blx__scene_init(struct blx__scene *scene, struct blx__waits *waits);
 void blx__scene_finish(struct blx__scene *scene);
 
 /* Reads the tree, which must outlive all decisions made from it. After BLX_ENOMEM the scene
@@ -430,11 +414,11 @@ static inline void *blx__scene_due(
 	for (size_t due_at = 0;                                                                    \
 		(condition) && ((entry) = blx__scene_due(scene, roll, due_at)) != NULL; due_at++)
 
-/* Returns the entry for writing, so that a decider can note something in it. */
-static inline struct blx__scene_service *blx__scene_entry_of(
+/* Returns for how long a service's wait has lasted, which began with its present record. */
+static inline int64_t blx__scene_waited_ns(const struct blx__scene *scene, enum blx__wait_kind kind,
 	const struct blx__scene_service *service)
 {
-	return (struct blx__scene_service *)service;
+	return blx__waits_elapsed(scene->waits, kind, service->name, service->revision);
 }
 
 /* Returns NULL if there is no such service. */
@@ -462,6 +446,9 @@ int blx__scene_read(const struct blx__scene *scene, int kind, const char *name, 
 /* The same for any table. */
 int blx__scene_read_as(const struct blx__scene *scene, const struct blx__record *of,
 	const char *name, void *ret_record, uint64_t *ret_revision);
+
+/* Sets the entry's owner_hint and last_hint. */
+void blx__scene_find_nodes(const struct blx__scene *scene, struct blx__scene_service *service);
 
 /* Sets the entry's has_replaced_host. */
 void blx__scene_check_hosts(struct blx__scene *scene, struct blx__scene_service *service);

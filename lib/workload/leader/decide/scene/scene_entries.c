@@ -221,6 +221,7 @@ static struct blx__scene_power power_of(const struct blx__host *record)
 		power.order = (uint8_t)fencing->order;
 		power.is_claimed = fencing->claimed != 0;
 		power.is_off = fencing->state == BLX__FENCING_OFF;
+		power.id = fencing->id;
 		power.term = fencing->term;
 		power.at = fencing->at;
 	}
@@ -406,9 +407,7 @@ const struct blx__roll_kind blx__scene_kinds[BLX__SCENE_ROLLS] = {
 	[BLX__SCENE_CLAIMS] = {":claims", sizeof(struct blx__scene_claim), take_claim},
 	[BLX__SCENE_JOBS] = {BLX__JOBS_DIR, sizeof(struct blx__scene_job), take_job},
 	[BLX__SCENE_DEPLOYMENTS] = {BLX__DEPLOYMENTS_DIR, sizeof(struct blx__scene_deployment),
-		take_deployment,
-		.kept = sizeof(struct blx__scene_deployment) -
-			offsetof(struct blx__scene_deployment, timer)},
+		take_deployment},
 };
 
 #define HAS_HEAD(type)                                                                             \
