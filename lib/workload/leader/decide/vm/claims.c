@@ -364,13 +364,17 @@ static void add(struct blx__hand *hand, uint8_t kind, const char *claim, uint64_
 	blx__hand_note(hand, blx__txn_add(&hand->txn, &line));
 }
 
-static void put_plain(struct blx__hand *hand, const char *claim, const char *name)
+/* A plain put would keep the condition of an existing claim, so that one is put with none. */
+static void put_unbound(struct blx__hand *hand, const char *claim, const char *name, bool exists)
 {
+	static const uint8_t no_guards[] = {0};
 	struct blx__key key;
-	struct blx__txn_line line = {.kind = BLX__TXN_PUT,
+	struct blx__txn_line line = {.kind = exists ? BLX__TXN_PUT_WHILE : BLX__TXN_PUT,
 		.key = key.bytes,
 		.value = (const uint8_t *)name,
-		.value_len = strlen(name)};
+		.value_len = strlen(name),
+		.keep = exists ? no_guards : NULL,
+		.keep_len = exists ? sizeof no_guards : 0};
 
 	key_of(claim, &key);
 	line.key_len = key.len;
@@ -385,7 +389,7 @@ static void put(struct blx__hand *hand, const char *claim, const char *name)
 
 	add(hand, BLX__TXN_IF_REVISION, claim, 0);
 	if (hand->scene->share.is_sharded) {
-		put_plain(hand, claim, name);
+		put_unbound(hand, claim, name, false);
 		return;
 	}
 	key_of(claim, &key);
@@ -473,7 +477,7 @@ static void drop_condition(
 
 	blx__hand_begin_bare(&hand, scene);
 	add(&hand, BLX__TXN_IF_REVISION, claim->name, claim->revision);
-	put_plain(&hand, claim->name, claim->vm);
+	put_unbound(&hand, claim->name, claim->vm, true);
 	blx__hand_end(&hand, moves, NULL);
 }
 
