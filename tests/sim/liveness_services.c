@@ -233,11 +233,22 @@ static unsigned blame_of(const struct sim_liveness *liveness, unsigned unit)
 	return blame;
 }
 
+/* A host starts an enabled unit at each boot, until the cluster has given the unit a gate. */
+static unsigned find_foreign(const struct sim_liveness *liveness, unsigned unit)
+{
+	unsigned hosts = 0;
+
+	for (unsigned i = 0; i < liveness->cluster->count; i++) {
+		hosts |= (unsigned)liveness->cluster->members[i].manager.list[unit].is_foreign << i;
+	}
+	return hosts;
+}
+
 static void judge_subject(struct sim_liveness *liveness, unsigned unit, uint64_t step_ns)
 {
 	struct sim_served *subject = &liveness->subjects[unit];
 	unsigned hosts = find_answering(liveness, unit);
-	unsigned started = hosts & ~subject->hosts;
+	unsigned started = hosts & ~subject->hosts & ~find_foreign(liveness, unit);
 	unsigned count = (unsigned)__builtin_popcount(hosts);
 	uint64_t limit_ns = DOWNTIME_FAILOVERS * liveness->failover_ns;
 

@@ -332,8 +332,10 @@ static void check_groups(struct run *run, struct sim_groups *groups)
 /* The clients of the store work through the phase, so their histories cover it. */
 static void run_liveness(struct run *run)
 {
-	sim_liveness_set_up(&run->liveness);
-	run_quiet(run);
+	if (!run->world.failed) {
+		sim_liveness_set_up(&run->liveness);
+		run_quiet(run);
+	}
 	if (run->world.failed) {
 		return;
 	}
