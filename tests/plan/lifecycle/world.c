@@ -272,8 +272,7 @@ static void apply_report(struct world *world)
 	record->restarted = service.restarted;
 	record->job_state = service.job_state;
 	record->readiness = service.readiness;
-	record->said_unready = service.reason == BLX_REASON_CHECK_FAILED;
-	record->cause_sum = blx__agent_cause_sum(step->detail);
+	blx__agent_wish_decode_said(record, service.reason, step->detail);
 	if (step->action == BLX__DO_REPORT_ERROR) { /* the request has its answer */
 		world->outdated_pid = 0;
 	}
@@ -368,8 +367,7 @@ static void send_call(struct world *world, const struct blx__agent_step *step)
 		require(world,
 			!is_new_run || world->upgrade == UPGRADE_NONE || world->state.ran ||
 				wish->restart > wish->restarted ||
-				wish->seen != BLX_SERVICE_STOPPED ||
-				wish->cause_sum != blx__agent_cause_sum(BLX__AGENT_UPGRADING),
+				wish->seen != BLX_SERVICE_STOPPED || !wish->said_upgrading,
 			"a start in the middle of an upgrade");
 	} else {
 		require(world,

@@ -2,11 +2,9 @@
 #include "workload/host/decide/agent.h"
 
 #include "core/base/assert.h"
-#include "core/base/crc32c.h"
 #include "core/base/time.h"
 #include "store/record/service/fence_time.h"
 #include "workload/leader/decide/hand.h"
-#include "workload/host/decide/start_order.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/service/explanation.h"
@@ -32,10 +30,27 @@ static int64_t stop_ms_of(const struct blx__service *service)
 						   : blx__stop_agreed_ms(service);
 }
 
-/* The record may have cut off the end of a long cause. */
-uint32_t blx__agent_cause_sum(const char *detail)
+/* The record may have cut off the end of a long detail. */
+bool blx__agent_is_same_detail(const char *a, const char *b)
 {
-	return blx__crc32c(0, detail, strnlen(detail, BLX__DETAIL_MAX - sizeof(uint64_t)));
+	const size_t kept = BLX__DETAIL_MAX - sizeof(uint64_t);
+	size_t len = strnlen(a, kept);
+
+	return len == strnlen(b, kept) && memcmp(a, b, len) == 0;
+}
+
+void blx__agent_wish_decode_said(struct blx__agent_wish *wish, int reason, const char *detail)
+{
+	size_t len = strnlen(detail, sizeof wish->detail - 1);
+
+	wish->said_unready = reason == BLX_REASON_CHECK_FAILED;
+	wish->said_paused = reason == BLX_REASON_GUEST_PAUSED;
+	wish->said_silent = reason == BLX_REASON_MANAGER_SILENT;
+	wish->said_awaits_dependency = reason == BLX_REASON_DEPENDENCY_PENDING;
+	wish->said_upgrading = blx__agent_is_same_detail(detail, BLX__AGENT_UPGRADING);
+	wish->said_late_stop = blx__agent_is_same_detail(detail, BLX__AGENT_LATE_STOP);
+	memcpy(wish->detail, detail, len);
+	memset(wish->detail + len, 0, sizeof wish->detail - len);
 }
 
 static bool has_companions(const struct blx__service *service)
@@ -111,12 +126,8 @@ void blx__agent_wish_of(const struct blx__service *service, struct blx__host_id 
 		.has_after = service->after_count > 0,
 		.has_companions = has_companions(service),
 		.said_awaits_program = service->awaits_program != 0,
-		.awaits = blx__awaits_digest(said.reason, said.detail),
-		.readiness = service->readiness,
-		.said_unready = said.reason == BLX_REASON_CHECK_FAILED,
-		.cause_sum = blx__agent_cause_sum(said.detail),
-		.said_paused = said.reason == BLX_REASON_GUEST_PAUSED,
-		.said_silent = said.reason == BLX_REASON_MANAGER_SILENT};
+		.readiness = service->readiness};
+	blx__agent_wish_decode_said(ret_wish, said.reason, said.detail);
 	memcpy(ret_wish->migration, service->migration, sizeof ret_wish->migration);
 	ret_wish->sending = ret_wish->owned && service->receiver[0] != '\0';
 	ret_wish->receiving =

@@ -19,8 +19,10 @@
 /* The text beside BLX_REASON_MANAGER_SILENT. */
 #define BLX__AGENT_SILENT "its service manager does not answer"
 
-/* The detail beside Stopped while a package is upgraded. */
+/* These two details have no reason of their own, so they are part of the record's format. Never
+ * reword them: blx__agent_wish_of() decodes them, also from the records of release 0.4. */
 #define BLX__AGENT_UPGRADING "was stopped for a package upgrade, and starts when that has finished"
+#define BLX__AGENT_LATE_STOP "cannot start, because its last run has not stopped in time"
 
 /* Where a service that runs does not answer: the fields of the same names in its record. */
 struct blx__reach {
@@ -86,14 +88,19 @@ struct blx__agent_wish {
 	struct blx__reach reach;
 	uint32_t ports_digest; /* service/ports.h */
 	bool has_after;
-	uint32_t cause_sum; /* a checksum of the detail */
 	bool said_awaits_program;
 	bool has_companions; /* other services start on its host, and may bring its program */
-	int64_t awaits; /* digest of what the record says that its start waits for; 0: nothing */
+	bool said_awaits_dependency;
+	bool said_upgrading; /* an upgrade has stopped the unit */
+	bool said_late_stop; /* the start waits for a stop that has exceeded its timeouts */
+	char detail[BLX__DETAIL_MAX]; /* the host's; only for blx__agent_is_same_detail() */
 };
 
 void blx__agent_wish_of(const struct blx__service *service, struct blx__host_id host,
 	struct blx__agent_wish *ret_wish);
+
+/* Sets the fields of the wish that follow from the host's reason and detail. */
+void blx__agent_wish_decode_said(struct blx__agent_wish *wish, int reason, const char *detail);
 
 /* Turns it into the wish of a cluster that is not the primary: the unit must not run here. */
 void blx__agent_wish_stand_down(struct blx__agent_wish *wish);
@@ -144,8 +151,8 @@ static inline int64_t blx__agent_stop_limit_ms(const struct blx__agent_wish *wis
 	return 2 * blx__agent_planned_stop_ms(wish) + 5000;
 }
 
-/* Returns the cause_sum of a wish whose record has that detail. */
-uint32_t blx__agent_cause_sum(const char *detail);
+/* Compares bytes, not meanings, so that the host does not report what the record has already. */
+bool blx__agent_is_same_detail(const char *a, const char *b);
 
 /* The host lease, as far as it counts for one service. */
 enum blx__host_lease {

@@ -46,6 +46,17 @@ static void doubt_address(struct blx__lifecycle *state)
 
 /* ---- the record and the unit ----------------------------------------------------- */
 
+static void count_causes(struct blx__lifecycle *state, const struct blx__lifecycle_event *event)
+{
+	if (event->wish->readiness != BLX_READINESS_NOT_READY) {
+		state->causes = 0;
+	} else if (state->causes == 0 ||
+		   !blx__agent_is_same_detail(event->record.before->detail, event->wish->detail)) {
+		state->cause_ns = event->now_ns;
+		state->causes += state->causes < CAUSE_DOUBLINGS_MAX;
+	}
+}
+
 static void on_record(struct blx__lifecycle *state, const struct blx__lifecycle_event *event)
 {
 	const struct blx__agent_wish *before = event->record.before;
@@ -66,6 +77,7 @@ static void on_record(struct blx__lifecycle *state, const struct blx__lifecycle_
 		/* A new assignment, an operator's restart or a new definition does not wait. */
 		state->retry_ns = 0;
 	}
+	count_causes(state, event);
 }
 
 /* Detects restarts by systemd (Restart=), including one that is still pending. An explicit
@@ -319,18 +331,18 @@ static bool has_crashed(const blx_unit_status *status)
 	return has && status->active == BLX_UNIT_HAS_FAILED;
 }
 
-/* No package knows a command line. Only a member that has restarted takes the upgrade from the
- * record. */
+/* An upgrade cannot stop a transient unit, because no package owns it. A restarted member has
+ * forgotten why the unit stopped, so it reads the cause from the record. */
 static bool has_upgrade_stopped(const struct blx__lifecycle *state,
 	const struct blx__agent_wish *wish, bool is_just_stopped)
 {
 	if (state->end != BLX__END_OWN || wish->is_suspended || wish->transient) {
 		return false;
 	}
-	return state->ran ? is_just_stopped
-			  : state->set_up == 0 && state->start.verb == 0 &&
-				    state->failed.code == 0 && wish->seen == BLX_SERVICE_STOPPED &&
-				    wish->cause_sum == blx__agent_cause_sum(BLX__AGENT_UPGRADING);
+	return state->ran
+		       ? is_just_stopped
+		       : state->set_up == 0 && state->start.verb == 0 && state->failed.code == 0 &&
+				 wish->seen == BLX_SERVICE_STOPPED && wish->said_upgrading;
 }
 
 /* A package may stop a unit, replace its program, and start it. A start of the host in between runs
@@ -367,17 +379,6 @@ static void note_upgrade(struct blx__lifecycle *state, const struct blx__lifecyc
 	}
 }
 
-static void note_cause(struct blx__lifecycle *state, const struct blx__lifecycle_event *event)
-{
-	if (event->wish->readiness != BLX_READINESS_NOT_READY) {
-		state->causes = 0;
-	} else if (state->causes == 0 || state->cause_sum != event->wish->cause_sum) {
-		state->cause_sum = event->wish->cause_sum;
-		state->cause_ns = event->now_ns;
-		state->causes += state->causes < CAUSE_DOUBLINGS_MAX;
-	}
-}
-
 /* A program that the host cannot get fails a start once for each cause and each request. The end of
  * the last run is reported first. */
 static bool is_program_error_due(const struct blx__poll *poll)
@@ -393,7 +394,7 @@ static bool is_program_error_due(const struct blx__poll *poll)
 		return false;
 	}
 	return is_requested ||
-	       (!wish->is_suspended && wish->cause_sum != blx__agent_cause_sum(error->message));
+	       (!wish->is_suspended && !blx__agent_is_same_detail(wish->detail, error->message));
 }
 
 /* A unit with an invalid name, or one that belongs to another service, counts as down. Any other
@@ -508,7 +509,6 @@ static void on_poll(struct blx__lifecycle *state, const struct blx__lifecycle_ev
 	awaits_program = restart_awaits_program(&poll);
 	note_end(state, event);
 	note_upgrade(state, event);
-	note_cause(state, event);
 	if (view->rests || view->defers_restart || awaits_program) {
 		wish = *event->wish;
 		wish.wanted = view->rests ? BLX_SERVICE_STOPPED : wish.wanted;

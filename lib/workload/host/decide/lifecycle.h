@@ -80,16 +80,14 @@ struct blx__lifecycle {
 	bool has_old_refusal; /* the record has a refusal by an earlier allow list */
 	int64_t revivals;     /* starts without a lease, since the last start with one */
 
-	/* While the record says NotReady: its last cause, and how many causes it has had. */
-	uint32_t cause_sum;
-	uint32_t causes;
+	uint32_t causes; /* that the record has had since it says NotReady */
 
 	/* Times of the monotonic clock. */
 	uint64_t changed_ns;     /* the last status */
 	uint64_t up_ns;          /* the unit came up, or its failures were last halved */
 	uint64_t stopping_ns;    /* the unit began to stop, or was last told to */
 	uint64_t failed_ns;      /* of failed */
-	uint64_t cause_ns;       /* of cause_sum */
+	uint64_t cause_ns;       /* of the last of the causes */
 	uint64_t retry_ns;       /* the earliest next start */
 	uint64_t stop_again_ns;  /* the earliest next stop */
 	uint64_t restore_ns;     /* the earliest next start for a missing address */

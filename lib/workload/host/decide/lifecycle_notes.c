@@ -41,7 +41,7 @@ static void note_stuck_part(const struct blx__poll *poll, struct blx__agent_step
 		(void)snprintf(
 			step->detail, sizeof step->detail, "cannot stop: %s", poll->status->cause);
 		step->reason = BLX_REASON_STOP_FAILED;
-		step->is_note = blx__agent_cause_sum(step->detail) != wish->cause_sum;
+		step->is_note = !blx__agent_is_same_detail(step->detail, wish->detail);
 	}
 }
 
@@ -49,10 +49,9 @@ static void note_stuck_part(const struct blx__poll *poll, struct blx__agent_step
  * longer merely starting. */
 static void note_late_stop(const struct blx__poll *poll, struct blx__agent_step *step)
 {
-	static const char text[] = "cannot start, because its last run has not stopped in time";
 	const struct blx__agent_wish *wish = poll->wish;
 	uint64_t limit_ns = 2 * (uint64_t)blx__agent_planned_stop_ms(wish) * BLX__NS_PER_MS;
-	bool is_noted = wish->cause_sum == blx__agent_cause_sum(text);
+	bool is_noted = wish->said_late_stop;
 	bool is_late = poll->status->active == BLX_UNIT_DEACTIVATING &&
 		       (is_noted || poll->state->stop_failed ||
 			       poll->now_ns - poll->state->stopping_ns >= limit_ns);
@@ -61,14 +60,15 @@ static void note_late_stop(const struct blx__poll *poll, struct blx__agent_step 
 		!wish->migrating && is_late != is_noted) {
 		step->is_note = true;
 		step->reason = is_late ? BLX_REASON_STOP_FAILED : BLX_REASON_NONE;
-		(void)snprintf(step->detail, sizeof step->detail, "%s", is_late ? text : "");
+		(void)snprintf(step->detail, sizeof step->detail, "%s",
+			is_late ? BLX__AGENT_LATE_STOP : "");
 	}
 }
 
 /* A maintenance has ended the wait of a restart for another service. */
 static void note_ended_wait(const struct blx__poll *poll, struct blx__agent_step *step)
 {
-	if (poll->situation.goal == BLX__GOAL_MAINTAIN && poll->wish->awaits != 0 &&
+	if (poll->situation.goal == BLX__GOAL_MAINTAIN && poll->wish->said_awaits_dependency &&
 		!blx__agent_step_reports(step)) {
 		step->is_note = true; /* with no reason */
 	}
@@ -102,7 +102,7 @@ static bool is_new_cause(const struct blx__poll *poll, const char *cause)
 	return state->causes > 0 &&
 	       poll->now_ns - state->cause_ns >= (uint64_t)BLX__NS_PER_S << state->causes &&
 	       cause != NULL && cause[0] != '\0' &&
-	       blx__agent_cause_sum(cause) != poll->wish->cause_sum;
+	       !blx__agent_is_same_detail(cause, poll->wish->detail);
 }
 
 /* Adds the readiness to a report of Running, or reports a change of it or of its cause. */

@@ -150,7 +150,8 @@ static enum blx__goal goal_of_job(const struct blx__poll *poll)
 static bool is_start_pending(const struct blx__agent_wish *wish)
 {
 	return wish->seen == BLX_SERVICE_UNKNOWN ||
-	       (wish->seen == BLX_SERVICE_STOPPED && wish->awaits != 0 && wish->failures == 0);
+	       (wish->seen == BLX_SERVICE_STOPPED && wish->said_awaits_dependency &&
+		       wish->failures == 0);
 }
 
 /* A restart with another stop timeout waits for the leader, which acts only after a migration. The

@@ -2,21 +2,11 @@
 #include "workload/host/decide/start_order.h"
 
 #include "core/base/assert.h"
-#include "core/base/crc32c.h"
-
-#include <string.h>
 
 bool blx__agent_start_may_wait(const struct blx__agent_wish *wish, const blx_unit_status *status)
 {
 	return wish->has_after && !wish->migrating && status->active != BLX_UNIT_ACTIVE &&
 	       status->active != BLX_UNIT_RELOADING;
-}
-
-int64_t blx__awaits_digest(int reason, const char *text)
-{
-	return reason == BLX_REASON_DEPENDENCY_PENDING
-		       ? 1 + (int64_t)blx__crc32c(0, text, strlen(text))
-		       : 0;
 }
 
 void blx__plan_start_order(const struct blx__agent_wish *wish, const char *awaited,
@@ -25,7 +15,7 @@ void blx__plan_start_order(const struct blx__agent_wish *wish, const char *await
 	PRE(step->verb == BLX_UNIT_START);
 
 	if (state == BLX__DEPENDENCY_READY) {
-		step->is_note = step->is_note || wish->awaits != 0; /* with no reason */
+		step->is_note = step->is_note || wish->said_awaits_dependency; /* with no reason */
 		return;
 	}
 	*step = (struct blx__agent_step){
@@ -35,6 +25,7 @@ void blx__plan_start_order(const struct blx__agent_wish *wish, const char *await
 	if (wish->seen == BLX_SERVICE_UNKNOWN) {
 		step->seen = BLX_SERVICE_STOPPED;
 	} else {
-		step->is_note = wish->awaits != blx__awaits_digest(step->reason, step->detail);
+		step->is_note = !wish->said_awaits_dependency ||
+				!blx__agent_is_same_detail(step->detail, wish->detail);
 	}
 }

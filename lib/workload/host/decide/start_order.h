@@ -15,7 +15,4 @@ bool blx__agent_start_may_wait(const struct blx__agent_wish *wish, const blx_uni
 void blx__plan_start_order(const struct blx__agent_wish *wish, const char *awaited,
 	enum blx__dependency state, struct blx__agent_step *step);
 
-/* Returns the value of awaits in a wish. */
-int64_t blx__awaits_digest(int reason, const char *text);
-
 #endif

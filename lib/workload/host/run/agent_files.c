@@ -42,8 +42,7 @@ struct update {
 
 static bool is_same_failure(const struct failure *a, const struct failure *b)
 {
-	return a->digest == b->digest &&
-	       blx__agent_cause_sum(a->cause) == blx__agent_cause_sum(b->cause);
+	return a->digest == b->digest && blx__agent_is_same_detail(a->cause, b->cause);
 }
 
 /* ---- the record ----------------------------------------------------------------- */

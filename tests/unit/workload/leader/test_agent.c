@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workload/host/decide/lifecycle.h"
+#include "store/record/table/fields.h"
 #include "support/test.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define S   INT64_C(1000000000)
@@ -470,11 +472,47 @@ Test(agent, a_start_that_waits_for_a_late_stop_says_so_until_that_ends)
 	when_decided();
 	cr_assert(step.is_note);
 	cr_assert_eq(step.reason, BLX_REASON_STOP_FAILED);
-	wish.cause_sum = blx__agent_cause_sum(step.detail);
+	blx__agent_wish_decode_said(&wish, step.reason, step.detail);
 	state.stopping_ns = NOW; /* a further kill */
 	when_decided();
 	cr_assert(!step.is_note);
 	status.active = BLX_UNIT_ACTIVATING;
+	when_decided();
+	cr_assert(step.is_note);
+	cr_assert_eq(step.reason, BLX_REASON_NONE);
+}
+
+static void given_record(const char *fields)
+{
+	static struct blx__service service;
+	char text[512];
+	int len = snprintf(text, sizeof text,
+		"{\"wanted\":\"Running\",\"owner\":\"a\",\"seen_node\":\"a\",\"epoch\":3,%s}",
+		fields);
+
+	cr_assert_eq(blx__record_decode(
+			     blx__record_of(BLX_RECORD_SERVICE), text, (size_t)len, &service, NULL),
+		0);
+	cr_assert_null(service.extra);
+	blx__agent_wish_of(&service, (struct blx__host_id){.name = "a"}, &wish);
+}
+
+/* The details are spelled out here, because stored records have them. */
+Test(agent, a_restarted_member_understands_the_details_of_release_0_4)
+{
+	given(BLX_UNIT_INACTIVE);
+	view.is_upgrading = true;
+	given_record("\"seen\":\"Stopped\",\"reason\":\"UnitStopped\",\"detail\":\"was stopped for "
+		     "a package upgrade, and starts when that has finished\"");
+	when_decided();
+	then(0, 0);
+	view.is_upgrading = false;
+	when_decided();
+	then(BLX_UNIT_START, 0);
+
+	given(BLX_UNIT_ACTIVATING);
+	given_record("\"reason\":\"StopFailed\",\"detail\":\"cannot start, because its last run "
+		     "has not stopped in time\"");
 	when_decided();
 	cr_assert(step.is_note);
 	cr_assert_eq(step.reason, BLX_REASON_NONE);
