@@ -246,7 +246,7 @@ static void apply_report(struct world *world)
 	const struct blx__agent_step *step = &world->report;
 
 	record->said_awaits_program = world->reports_awaited;
-	if (step->refuses_restart) {
+	if (step->action == BLX__DO_REFUSE) {
 		record->restarted = record->restart;
 		world->outdated_pid = 0;
 	}
@@ -428,7 +428,8 @@ static void poll_member(struct world *world)
 	if (step.verb != 0) {
 		send_call(world, &step);
 	}
-	if ((blx__agent_step_reports(&step) || step.restart_digest != 0 || step.refuses_restart ||
+	if ((blx__agent_step_reports(&step) || step.restart_digest != 0 ||
+		    step.action == BLX__DO_REFUSE ||
 		    (world->wish.owned &&
 			    awaits_program(world) != world->wish.said_awaits_program)) &&
 		world->report_revision == 0) {

@@ -270,7 +270,6 @@ struct blx__agent_step {
 	int64_t restart_digest; /* to write with restart_pid, before that restart; 0: none */
 	uint32_t restart_pid;
 	bool finds_restart_done; /* by a call whose result this process has not got */
-	bool refuses_restart;    /* its program cannot be fetched, and the unit runs on */
 	int job_state;           /* enum blx__job_state to report with a note; 0: none */
 	int64_t job_exit;
 	bool is_readiness; /* report the next field, the reason and detail, and nothing else */

@@ -383,7 +383,7 @@ static void note_upgrade(struct blx__lifecycle *state, const struct blx__lifecyc
  * the last run is reported first. */
 static bool is_program_error_due(const struct blx__poll *poll)
 {
-	const struct blx__agent_wish *wish = poll->view->wish;
+	const struct blx__agent_wish *wish = poll->wish;
 	const blx_error *error = poll->view->program_error;
 	bool is_requested = wish->restart > wish->restarted || wish->seen == BLX_SERVICE_UNKNOWN;
 
@@ -403,7 +403,7 @@ static void take_status(struct blx__poll *poll)
 {
 	static const blx_unit_status inactive = {
 		.size = sizeof inactive, .active = BLX_UNIT_INACTIVE};
-	const struct blx__agent_wish *wish = poll->view->wish;
+	const struct blx__agent_wish *wish = poll->wish;
 	const blx_unit_status *status = poll->view->status;
 	const blx_error *refusal = poll->view->refusal;
 	bool awaits_answer = wish->seen != BLX_SERVICE_FAILED || wish->restart > wish->restarted ||
@@ -466,18 +466,23 @@ static void note_retry(struct blx__lifecycle *state, const struct blx__poll *pol
 	}
 }
 
-/* The unit runs on, and is supervised as if nobody had asked for the restart. */
-static bool restart_awaits_program(const struct blx__poll *poll)
+/* A unit that is down has no process to supervise, so its start waits for the program instead. */
+static enum blx__restart_wait restart_wait_of(const struct blx__poll *poll)
 {
+	if (poll->view->defers_restart) {
+		return BLX__RESTART_WAITS_FOR_LEADER;
+	}
 	return poll->view->lacks_program && blx__poll_is_restart_due(poll) &&
-	       !blx__unit_is_down(poll->view->status);
+			       !blx__unit_is_down(poll->status)
+		       ? BLX__RESTART_WAITS_FOR_PROGRAM
+		       : BLX__RESTART_WAITS_NOT;
 }
 
 /* These hold whatever the table says. */
 static void check_effects(const struct blx__poll *poll, const struct blx__agent_step *effects)
 {
 	if (effects->verb == BLX_UNIT_START || effects->verb == BLX_UNIT_RESTART) {
-		POST(blx__agent_wish_is_to_run(poll->wish) && !blx__poll_is_calling(poll));
+		POST(blx__poll_is_to_run(poll) && !blx__poll_is_calling(poll));
 		POST(!poll->view->lacks_program || effects->action == BLX__DO_BIND);
 		/* Never two instances. */
 		POST(poll->wish->shared || poll->view->lease == BLX__HOST_LEASE_VALID ||
@@ -500,23 +505,14 @@ static void on_poll(struct blx__lifecycle *state, const struct blx__lifecycle_ev
 	struct blx__poll poll = {
 		.state = state, .view = view, .wish = event->wish, .now_ns = event->now_ns};
 	const struct blx__transition *row;
-	struct blx__agent_wish wish;
-	bool awaits_program;
 
 	PRE(view->wish == event->wish);
 
 	note_retry(state, &poll);
-	awaits_program = restart_awaits_program(&poll);
 	note_end(state, event);
 	note_upgrade(state, event);
-	if (view->rests || view->defers_restart || awaits_program) {
-		wish = *event->wish;
-		wish.wanted = view->rests ? BLX_SERVICE_STOPPED : wish.wanted;
-		wish.restart =
-			view->defers_restart || awaits_program ? wish.restarted : wish.restart;
-		poll.wish = &wish;
-	}
 	take_status(&poll);
+	poll.restart_wait = restart_wait_of(&poll);
 	if (is_restart_done(&poll)) {
 		state->restarted = poll.wish->restart;
 		effects->finds_restart_done = true;
@@ -539,10 +535,6 @@ static void on_poll(struct blx__lifecycle *state, const struct blx__lifecycle_ev
 		effects->restart_digest = view->restart_digest;
 		effects->restart_pid = run_id_of(&poll);
 	}
-	effects->refuses_restart = awaits_program && view->program_error != NULL &&
-				   poll.situation.permission == BLX__PERMISSION_FULL &&
-				   blx__agent_wish_is_to_run(poll.wish) &&
-				   !blx__poll_is_calling(&poll);
 	effects->waiver = blx__stay_waiver_of(&poll);
 	check_effects(&poll, effects);
 }

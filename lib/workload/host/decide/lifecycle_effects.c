@@ -208,6 +208,6 @@ void blx__poll_effects(
 		break;
 	}
 	effects->was_restarted =
-		effects->was_restarted && poll->wish->restart == poll->view->wish->restart;
+		effects->was_restarted && poll->restart_wait == BLX__RESTART_WAITS_NOT;
 	blx__poll_add_notes(poll, effects);
 }

@@ -86,7 +86,7 @@ static void note_silence(const struct blx__poll *poll, struct blx__agent_step *s
 	if (wish->said_silent != known || !(wish->owned || wish->here)) {
 		return;
 	}
-	waits = blx__agent_wish_is_to_run(wish) || (wish->here && !has_ended);
+	waits = blx__poll_is_to_run(poll) || (wish->here && !has_ended);
 	step->is_note = known || (poll->view->silent && waits);
 	step->reason = known ? BLX_REASON_NONE : BLX_REASON_MANAGER_SILENT;
 	(void)snprintf(step->detail, sizeof step->detail, "%s", known ? "" : BLX__AGENT_SILENT);
@@ -144,7 +144,7 @@ static bool is_interrupted(const struct blx__poll *poll)
 	const struct blx__agent_wish *wish = poll->wish;
 
 	return !blx__unit_is_up(poll->status) && !(wish->vm && wish->migrating) &&
-	       wish->job_state == BLX__JOB_NONE && wish->restart <= wish->restarted &&
+	       wish->job_state == BLX__JOB_NONE && !blx__poll_is_restart_open(poll) &&
 	       (blx__poll_holds(poll, BLX__IF_SETTLED) || wish->said_unready);
 }
 
@@ -167,7 +167,7 @@ static bool is_stopped_by_eviction(const struct blx__poll *poll)
 {
 	const struct blx__agent_wish *wish = poll->wish;
 
-	return poll->view->is_evicted && blx__agent_wish_is_to_run(wish) && is_interrupted(poll) &&
+	return poll->view->is_evicted && blx__poll_is_to_run(poll) && is_interrupted(poll) &&
 	       !wish->stays;
 }
 
@@ -184,7 +184,7 @@ void blx__poll_add_notes(const struct blx__poll *poll, struct blx__agent_step *e
 	enum blx__goal goal = poll->situation.goal;
 	enum blx__permission permission = poll->situation.permission;
 	bool may_run = permission == BLX__PERMISSION_FULL || permission == BLX__PERMISSION_KEEP;
-	bool runs = may_run && blx__agent_wish_is_to_run(poll->wish);
+	bool runs = may_run && blx__poll_is_to_run(poll);
 
 	if (goal == BLX__GOAL_PAUSE || goal == BLX__GOAL_REPLACE || goal == BLX__GOAL_CONCLUDE) {
 		return;

@@ -6,16 +6,22 @@
 #include "store/record/service/retry.h"
 #include "workload/host/decide/lifecycle.h"
 
+/* What a requested restart waits for. Meanwhile the host supervises the unit that runs. */
+enum blx__restart_wait {
+	BLX__RESTART_WAITS_NOT,
+	BLX__RESTART_WAITS_FOR_LEADER,
+	BLX__RESTART_WAITS_FOR_PROGRAM,
+};
+
 /* All pointers are borrowed. */
 struct blx__poll {
 	const struct blx__lifecycle *state;
 	const struct blx__agent_view *view;
-	/* The view's wish, but a workload that rests is to stop, and a restart that waits for the
-	 * leader or for a program is not requested. */
 	const struct blx__agent_wish *wish;
 	const blx_unit_status *status; /* NULL: unknown. Never BLX_UNIT_LOST */
 	const blx_error *failed;       /* of a start, or the refusal, to report; NULL: none */
 	uint64_t now_ns;
+	enum blx__restart_wait restart_wait;
 	uint32_t conditions; /* those that hold, as in struct blx__transition */
 	struct blx__situation situation;
 };
@@ -36,19 +42,28 @@ static inline bool blx__poll_is_set_up(const struct blx__poll *poll)
 	return poll->state->set_up == poll->wish->epoch;
 }
 
-static inline bool blx__poll_is_restart_due(const struct blx__poll *poll)
+static inline bool blx__poll_is_to_run(const struct blx__poll *poll)
+{
+	return blx__agent_wish_is_to_run(poll->wish) && !poll->view->rests;
+}
+
+/* The record has a restart without an answer, and that restart waits for nothing. */
+static inline bool blx__poll_is_restart_open(const struct blx__poll *poll)
 {
 	return poll->wish->restart > poll->wish->restarted &&
-	       poll->wish->restart > poll->state->restarted;
+	       poll->restart_wait == BLX__RESTART_WAITS_NOT;
+}
+
+static inline bool blx__poll_is_restart_due(const struct blx__poll *poll)
+{
+	return blx__poll_is_restart_open(poll) && poll->wish->restart > poll->state->restarted;
 }
 
 /* The record's open restart is a retry (service/retry.h). */
 static inline bool blx__poll_is_retry(const struct blx__poll *poll)
 {
-	const struct blx__agent_wish *wish = poll->wish;
-
-	return wish->restart > wish->restarted &&
-	       wish->restart_digest == blx__retry_digest(wish->restart);
+	return blx__poll_is_restart_open(poll) &&
+	       poll->wish->restart_digest == blx__retry_digest(poll->wish->restart);
 }
 
 /* A unit that the host refuses has not run for the service, whatever its status says. */

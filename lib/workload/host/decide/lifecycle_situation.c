@@ -60,7 +60,7 @@ static bool is_noted(const struct blx__poll *poll)
 	const struct blx__agent_wish *wish = poll->wish;
 	int64_t digest = poll->view->restart_digest;
 
-	if (wish->restart <= wish->restarted || digest == 0 ||
+	if (!blx__poll_is_restart_open(poll) || digest == 0 ||
 		(blx__poll_is_retry(poll) && wish->seen == BLX_SERVICE_FAILED)) {
 		return true;
 	}
@@ -108,6 +108,11 @@ uint32_t blx__poll_conditions(const struct blx__poll *poll)
 
 /* ---- the goal -------------------------------------------------------------------- */
 
+static bool is_stop_wanted(const struct blx__poll *poll)
+{
+	return poll->wish->wanted == BLX_SERVICE_STOPPED || poll->view->rests;
+}
+
 /* A shared service needs no lease. If the leader has taken it for the lack of one, this instance
  * may be the only one that answers. */
 static bool awaits_replacement(const struct blx__poll *poll)
@@ -125,7 +130,7 @@ static bool is_managed(const struct blx__poll *poll)
 	const struct blx__agent_wish *wish = poll->wish;
 
 	if (wish->owned) {
-		return wish->wanted == BLX_SERVICE_STOPPED;
+		return is_stop_wanted(poll);
 	}
 	if (poll->view->inherited) {
 		return true;
@@ -159,27 +164,33 @@ static bool is_start_pending(const struct blx__agent_wish *wish)
 static enum blx__goal goal_of_service(const struct blx__poll *poll)
 {
 	const struct blx__agent_wish *wish = poll->wish;
+	bool awaits_program = poll->restart_wait == BLX__RESTART_WAITS_FOR_PROGRAM;
 
 	if (wish->sending) {
 		return BLX__GOAL_SEND;
 	}
-	if (poll->view->defers_restart && !wish->migrating) {
+	if (poll->restart_wait == BLX__RESTART_WAITS_FOR_LEADER && !wish->migrating) {
 		return BLX__GOAL_DEFER;
 	}
 	if (blx__poll_is_restart_due(poll)) {
 		return BLX__GOAL_RESTART;
 	}
-	return wish->is_suspended && !is_start_pending(wish) && wish->restart <= wish->restarted
-		       ? BLX__GOAL_MAINTAIN
-		       : BLX__GOAL_RUN;
+	if (awaits_program && poll->view->program_error != NULL &&
+		poll->view->lease == BLX__HOST_LEASE_VALID && !blx__poll_is_calling(poll)) {
+		return BLX__GOAL_REFUSE;
+	}
+	if (wish->is_suspended && !is_start_pending(wish) && !blx__poll_is_restart_open(poll)) {
+		return BLX__GOAL_MAINTAIN;
+	}
+	return awaits_program ? BLX__GOAL_FETCH : BLX__GOAL_RUN;
 }
 
 static enum blx__goal goal_of(const struct blx__poll *poll)
 {
 	const struct blx__agent_wish *wish = poll->wish;
-	bool is_to_run = blx__agent_wish_is_to_run(wish);
+	bool is_to_run = blx__poll_is_to_run(poll);
 
-	if (poll->view->has_former_unit && blx__agent_wish_is_to_run(poll->view->wish)) {
+	if (poll->view->has_former_unit && blx__agent_wish_is_to_run(poll->wish)) {
 		return BLX__GOAL_REPLACE;
 	}
 	if (wish->job_state == BLX__JOB_CLAIMED && poll->state->job.outcome != 0 && wish->here &&
@@ -208,7 +219,7 @@ static enum blx__permission permission_of(const struct blx__poll *poll)
 	if (lease == BLX__HOST_LEASE_VALID) {
 		return BLX__PERMISSION_FULL;
 	}
-	if (wish->shared && blx__agent_wish_is_to_run(wish)) {
+	if (wish->shared && blx__poll_is_to_run(poll)) {
 		return lease == BLX__HOST_LEASE_EXPIRED && wish->job_state == BLX__JOB_NONE
 			       ? BLX__PERMISSION_FULL
 			       : BLX__PERMISSION_KEEP;
@@ -217,7 +228,7 @@ static enum blx__permission permission_of(const struct blx__poll *poll)
 		return blx__stay_allows_start(poll) ? BLX__PERMISSION_WAIVED : BLX__PERMISSION_NONE;
 	}
 	/* However old a record is that says so, that run of the service is over. */
-	if (wish->owned && wish->wanted == BLX_SERVICE_STOPPED) {
+	if (wish->owned && is_stop_wanted(poll)) {
 		return BLX__PERMISSION_STOP;
 	}
 	return lease == BLX__HOST_LEASE_AWAITED ? BLX__PERMISSION_NONE : BLX__PERMISSION_STOP;
@@ -229,7 +240,7 @@ static enum blx__unit_phase phase_of_down(const struct blx__poll *poll)
 {
 	const struct blx__agent_wish *wish = poll->wish;
 
-	if (!blx__agent_wish_is_to_run(wish)) {
+	if (!blx__poll_is_to_run(poll)) {
 		return poll->view->residue == BLX__RESIDUE_DATA && poll->view->refusal == NULL
 			       ? BLX__UNIT_IS_UNSYNCED
 			       : BLX__UNIT_IS_DOWN;
@@ -304,7 +315,7 @@ static bool hangs_in_restart(const struct blx__poll *poll)
 	uint64_t limit_ns =
 		(uint64_t)(limit_ms > HUNG_MIN_MS ? limit_ms : HUNG_MIN_MS) * BLX__NS_PER_MS;
 
-	return wish->shared && !wish->vm && !wish->is_workload && blx__agent_wish_is_to_run(wish) &&
+	return wish->shared && !wish->vm && !wish->is_workload && blx__poll_is_to_run(poll) &&
 	       wish->job_state == BLX__JOB_NONE && poll->status->active == BLX_UNIT_DEACTIVATING &&
 	       poll->now_ns - poll->state->stopping_ns >= limit_ns &&
 	       (poll->state->start.verb == BLX_UNIT_RESTART || blx__poll_is_restart_due(poll) ||
@@ -385,11 +396,11 @@ static enum blx__unreported failure_of(const struct blx__poll *poll)
 static enum blx__recorded recorded_of(const struct blx__poll *poll)
 {
 	const struct blx__agent_wish *wish = poll->wish;
-	bool is_to_run = blx__agent_wish_is_to_run(wish);
+	bool is_to_run = blx__poll_is_to_run(poll);
 	bool has_ended = wish->seen == BLX_SERVICE_STOPPED || wish->seen == BLX_SERVICE_FAILED;
 
 	/* A retry needs proof, like the host's own try. */
-	if (is_to_run && wish->job_state == BLX__JOB_NONE && wish->restart > wish->restarted &&
+	if (is_to_run && wish->job_state == BLX__JOB_NONE && blx__poll_is_restart_open(poll) &&
 		!(blx__poll_is_retry(poll) && wish->seen == BLX_SERVICE_FAILED)) {
 		return BLX__RECORDED_RESTARTING;
 	}

@@ -15,7 +15,8 @@
 #define ANY      UINT32_MAX
 
 /* clang-format off */
-#define SERVICE   (G(RUN) | G(RESTART) | G(MAINTAIN))
+#define STEADY    (G(RUN) | G(FETCH) | G(MAINTAIN))
+#define SERVICE   (STEADY | G(RESTART))
 #define JOB       (G(CLAIM) | G(LAUNCH) | G(WATCH))
 #define OWNER     (SERVICE | JOB | G(DEFER) | G(SEND) | G(REPLACE))
 #define NON_OWNER (G(STOP) | G(IGNORE) | G(RECEIVE))
@@ -71,7 +72,7 @@ const struct blx__transition blx__transitions[] = {
 	{G(RUN) | G(RESTART) | G(DEFER), M(WAIVED), KNOWN & ~INACTIVE, ANY, ANY,
 		DO(WAIT), 0},
 	/* Likewise. */
-	{JOB | G(MAINTAIN) | G(SEND) | G(REPLACE), M(WAIVED), KNOWN, ANY, ANY,
+	{JOB | G(FETCH) | G(MAINTAIN) | G(SEND) | G(REPLACE), M(WAIVED), KNOWN, ANY, ANY,
 		DO(WAIT), 0},
 
 	/* == The unit is not to run here */
@@ -149,10 +150,10 @@ const struct blx__transition blx__transitions[] = {
 
 	/* == The service is to run, and something is in its way */
 	/* That process must not pass for this run. */
-	{G(RUN) | G(RESTART), M(FULL), P(STALE), ~F(START), ANY,
+	{G(RUN) | G(RESTART) | G(FETCH), M(FULL), P(STALE), ~F(START), ANY,
 		DO(STOP), IF(MAY_STOP)},
 	/* systemd refuses to bind the unit, which must not run for ever as Failed. */
-	{G(RUN) | G(RESTART), M(FULL), P(UNLOADABLE), ~F(START), ANY,
+	{G(RUN) | G(RESTART) | G(FETCH), M(FULL), P(UNLOADABLE), ~F(START), ANY,
 		DO(STOP), IF(MAY_STOP) | IF(MAY_START)},
 	/* The unit's own timeout may be infinite. */
 	{SERVICE, ALLOWED, P(HUNG), ~F(START), ANY,
@@ -163,7 +164,7 @@ const struct blx__transition blx__transitions[] = {
 	{SERVICE, ALLOWED, P(FOUND), ~F(START), ANY,
 		DO(BIND), IF(MAY_START)},
 	/* Only a start adds the address. */
-	{G(RUN) | G(MAINTAIN), ALLOWED, P(NO_ADDRESS), ~F(START), ANY,
+	{STEADY, ALLOWED, P(NO_ADDRESS), ~F(START), ANY,
 		DO(BIND), IF(MAY_START)},
 	/* An operator's restart does not wait for RestartSec=. */
 	{G(RESTART), ALLOWED,
@@ -171,14 +172,14 @@ const struct blx__transition blx__transitions[] = {
 	 ~F(START), ANY,
 		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(NOTED) | IF(EXTENDED)},
 	/* systemd would repeat that for ever, without any notice. */
-	{G(RUN) | G(MAINTAIN), ALLOWED,
+	{STEADY, ALLOWED,
 	 P(RUNNING) | P(FAILING) | P(UNHEALTHY) | P(OUTDATED) | P(RESTART_WAIT), F(CRASH), ANY,
 		DO(REPORT_CRASH), 0},
 	/* Likewise. */
 	{SERVICE, ALLOWED, P(RESTART_LOST) | P(AT_GATE) | P(CHANGING), F(CRASH), ANY,
 		DO(REPORT_CRASH), 0},
 	/* The report comes first, so a host without a quorum leaves the unit running. */
-	{G(RUN), ALLOWED, P(FAILING), F(NONE), ANY,
+	{G(RUN) | G(FETCH), ALLOWED, P(FAILING), F(NONE), ANY,
 		DO(REPORT_CHECK), 0},
 	/* The leader has not moved the service. */
 	{G(RUN), ALLOWED, P(UNHEALTHY), F(NONE), ANY,
@@ -190,19 +191,19 @@ const struct blx__transition blx__transitions[] = {
 	{G(MAINTAIN), ALLOWED, P(FAILING) | P(UNHEALTHY) | P(OUTDATED), F(NONE), ANY,
 		DO(IMPOSSIBLE), 0},
 	/* A service that always crashes is not reported as Running in between. */
-	{G(RUN) | G(MAINTAIN), ALLOWED, P(RUNNING), F(NONE), R(STARTING) | R(STOPPED) | R(FAILED),
+	{STEADY, ALLOWED, P(RUNNING), F(NONE), R(STARTING) | R(STOPPED) | R(FAILED),
 		DO(REPORT_RUNNING), IF(PROVEN)},
 	/* The restart is done, and an operator may wait for it. */
-	{G(RUN) | G(MAINTAIN), ALLOWED, P(RUNNING), F(NONE), R(RESTARTING),
+	{STEADY, ALLOWED, P(RUNNING), F(NONE), R(RESTARTING),
 		DO(REPORT_RUNNING), 0},
 	/* The steady state. */
-	{G(RUN) | G(MAINTAIN), ALLOWED, P(RUNNING), F(NONE), R(RUNNING),
+	{STEADY, ALLOWED, P(RUNNING), F(NONE), R(RUNNING),
 		DO(FORGIVE), IF(STABLE)},
 	/* The record of an owner is about the owner. */
-	{G(RUN) | G(MAINTAIN), ALLOWED, P(RUNNING), F(NONE), R(LEFT) | R(NOTHING),
+	{STEADY, ALLOWED, P(RUNNING), F(NONE), R(LEFT) | R(NOTHING),
 		DO(IMPOSSIBLE), 0},
 	/* systemd starts it again. Meanwhile the service is not ready. */
-	{G(RUN) | G(MAINTAIN), ALLOWED, P(RESTART_WAIT), F(NONE), ANY,
+	{STEADY, ALLOWED, P(RESTART_WAIT), F(NONE), ANY,
 		DO(WAIT), 0},
 	/* systemd's job ends first, by the unit's own timeouts. The service is not ready. */
 	{SERVICE, ALLOWED, P(AT_GATE) | P(CHANGING), F(NONE), ANY,
@@ -210,6 +211,23 @@ const struct blx__transition blx__transitions[] = {
 	/* The leader acts next. */
 	{G(DEFER), ALLOWED, KNOWN, ANY, ANY,
 		DO(WAIT), 0},
+
+	/* == A restart lacks its program. The other rows of "fetch" are those of "run" */
+	/* Only a new process would help, and it needs the program. */
+	{G(FETCH), ALLOWED, P(UNHEALTHY) | P(OUTDATED) | P(RESTART_LOST), F(NONE), ANY,
+		DO(WAIT), 0},
+	/* The record may be about a former member of this name. */
+	{G(FETCH), M(KEEP), P(STALE) | P(UNLOADABLE), ~F(START), ANY,
+		DO(WAIT), 0},
+	/* The goal of a unit that is down is "restart". */
+	{G(FETCH), ALLOWED, P(DOWN), ~F(START), ANY,
+		DO(IMPOSSIBLE), 0},
+	/* An operator waits for the answer. The old process runs on. */
+	{G(REFUSE), M(FULL), ANY, ANY, ANY,
+		DO(REFUSE), 0},
+	/* This goal is defined only with a valid lease. */
+	{G(REFUSE), ~M(FULL), ANY, ANY, ANY,
+		DO(IMPOSSIBLE), 0},
 
 	/* == A VM migrates */
 	/* The guest is lost. A migration that succeeds changes the owner first, and so the goal. */

@@ -16,14 +16,20 @@
 /* What the cluster wants of this host. */
 enum blx__goal {
 	BLX__GOAL_RUN,      /* the host owns the service, which is to run */
-	BLX__GOAL_RESTART,  /* likewise, and an operator's restart is still to be done */
-	BLX__GOAL_MAINTAIN, /* likewise, but in maintenance, and no start or restart is requested */
-	BLX__GOAL_DEFER,    /* likewise, but the leader must first accept a new stop timeout, or
-			     * close the run of a job */
+	BLX__GOAL_RESTART,  /* likewise, and an operator's restart is still to be done. The host
+			     * has its program, or the unit is down */
+	BLX__GOAL_FETCH,    /* likewise, but the program is missing, and the unit is not down */
+	BLX__GOAL_REFUSE,   /* likewise, and the host cannot get the program. The lease is valid,
+			     * and no call is in flight. Also in maintenance */
+	BLX__GOAL_MAINTAIN, /* the service is to run, but in maintenance, and no start is
+			     * requested, nor a restart that has its program */
+	BLX__GOAL_DEFER,    /* the service is to run, but the leader must first accept a new stop
+			     * timeout, or close the run of a job */
 	BLX__GOAL_PAUSE,    /* the leader is about to give an adopted service its token, or to take
 			     * the service from a host that shuts down */
 	BLX__GOAL_STOP,     /* the unit must not run here: the service is stopped, removed or on
-			     * another host, or this cluster is not the primary */
+			     * another host, this cluster is not the primary, or a workload
+			     * must save its state before the cluster loses its majority */
 	BLX__GOAL_IGNORE,   /* the unit may run here unmanaged: the cluster never ran the service,
 			     * or it is shared and was not started here, or is not yet replaced */
 	BLX__GOAL_REPLACE,  /* the service is to run, but the host still watches its former unit */
@@ -147,6 +153,7 @@ enum blx__action {
 	BLX__DO_REPORT_CRASH,   /* report Failed, and that systemd restarts the unit */
 	BLX__DO_REPORT_CHECK,   /* report Failed, with the cause from the check */
 	BLX__DO_REPORT_LEFT,    /* remove this host from the record */
+	BLX__DO_REFUSE,         /* answer the restart with the error of its program */
 	BLX__DO_FORGIVE,        /* halve the count of failures */
 	BLX__DO_CLAIM,          /* wait for "after", and claim the job's run in the record */
 	BLX__DO_DECLINE,        /* report Failed and leave the run unclaimed, so that it can move */

@@ -222,7 +222,7 @@ uint32_t blx__run_observe(const struct blx__poll *poll, struct blx__run_memory *
 	note_lease(memory, wish, poll->now_ns, view->times.lease_until_ns);
 	note_guard(
 		memory, wish, poll->now_ns + view->times.suspended_ns, view->times.guard_until_ns);
-	if (is_claimed && memory->outcome == 0 && blx__agent_wish_is_to_run(wish) &&
+	if (is_claimed && memory->outcome == 0 && blx__poll_is_to_run(poll) &&
 		poll->status != NULL && !view->has_former_unit) {
 		observe(poll, memory);
 	}

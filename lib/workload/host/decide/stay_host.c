@@ -9,7 +9,7 @@ bool blx__stay_keeps_unit(const struct blx__poll *poll)
 	enum blx__host_lease lease = poll->view->lease;
 
 	return poll->view->is_unbound && lease != BLX__HOST_LEASE_STANDBY &&
-	       (!blx__host_lease_has_come(lease) || blx__agent_wish_is_to_run(poll->wish));
+	       (!blx__host_lease_has_come(lease) || blx__poll_is_to_run(poll));
 }
 
 /* A VM needs its helper for a start, and its unit has Restart=. */
@@ -17,14 +17,14 @@ bool blx__stay_allows_start(const struct blx__poll *poll)
 {
 	const struct blx__agent_wish *wish = poll->wish;
 
-	return blx__agent_wish_is_to_run(wish) && wish->stays && !wish->is_suspended && !wish->vm &&
+	return blx__poll_is_to_run(poll) && wish->stays && !wish->is_suspended && !wish->vm &&
 	       poll->view->gate == BLX__GATE_IS_OPEN && blx__poll_is_set_up(poll);
 }
 
 /* set_up shows that the last start had what the wish asks for, and has succeeded. */
 int blx__stay_waiver_of(const struct blx__poll *poll)
 {
-	const struct blx__agent_wish *wish = poll->view->wish;
+	const struct blx__agent_wish *wish = poll->wish;
 
 	/* The write depends on the revision of a record that asks for it, as the leader's would. */
 	if (wish->waiver == BLX_WAIVER_NONE && wish->asks_waiver && poll->view->takes_waiver &&

@@ -164,7 +164,7 @@ void blx__agent_delivery_report(const struct blx__agent_entry *entry,
 		memcpy(service->started_program, delivery->started,
 			sizeof service->started_program);
 	}
-	if (step->refuses_restart) {
+	if (step->action == BLX__DO_REFUSE) {
 		(void)blx__agent_program_state(entry->agent, delivery->defined, &error);
 		service->restarted = service->restart;
 		blx__service_fail_start(service, BLX_REASON_START_FAILED, error->message);

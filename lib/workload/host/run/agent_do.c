@@ -564,7 +564,7 @@ static bool is_report_due(const struct blx__agent_entry *entry, const struct blx
 	const struct blx__agent_step *step)
 {
 	return blx__agent_step_reports(step) || step->restart_digest != 0 ||
-	       step->refuses_restart || step->waiver != entry->wish.waiver ||
+	       step->action == BLX__DO_REFUSE || step->waiver != entry->wish.waiver ||
 	       (entry->agent->lease_until_ns != 0 &&
 		       (is_command_unreported(entry, tree) ||
 			       blx__agent_assign_is_unreported(entry) ||

@@ -482,6 +482,26 @@ Test(agent, a_start_that_waits_for_a_late_stop_says_so_until_that_ends)
 	cr_assert_eq(step.reason, BLX_REASON_NONE);
 }
 
+Test(agent, a_unit_whose_restart_lacks_its_program_is_supervised_until_that_is_refused)
+{
+	static const blx_error not_found = {.code = BLX_EDEPENDENCY, .message = "not found"};
+
+	given(BLX_UNIT_ACTIVE);
+	wish.seen = BLX_SERVICE_RUNNING;
+	wish.restart = 1;
+	view.lacks_program = true;
+	view.health = BLX__CHECK_GAVE_UP;
+	view.unready = "sick";
+	when_decided();
+	cr_assert_neq(step.row->goals & 1U << BLX__GOAL_FETCH, 0);
+	then(0, BLX_SERVICE_FAILED);
+	cr_assert_not(step.was_restarted);
+	view.program_error = &not_found;
+	when_decided();
+	cr_assert_eq(step.action, BLX__DO_REFUSE);
+	then(0, 0);
+}
+
 static void given_record(const char *fields)
 {
 	static struct blx__service service;
