@@ -10,6 +10,8 @@
  */
 #include "plan/lifecycle/world.h"
 
+#include "core/base/assert.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,23 +20,28 @@
 #define TICK_NS    (400 * BLX__NS_PER_MS)
 
 /* In the situations with this phase and this action, the table gets another action and loses its
- * conditions. */
+ * conditions, except those that it keeps. */
 static const struct fault {
 	const char *name;
 	enum blx__unit_phase phase;
 	enum blx__action action;
 	enum blx__action instead;
 	const char *violation;
+	uint32_t keeps;
 } faults[] = {
-	{"no-kill", BLX__UNIT_IS_CHANGING, BLX__DO_STOP, BLX__DO_WAIT, "stuck"},
-	{"no-note", BLX__UNIT_IS_RUNNING, BLX__DO_RESTART, BLX__DO_RESTART, "nobody has asked"},
+	{"no-kill", BLX__UNIT_IS_CHANGING, BLX__DO_STOP, BLX__DO_WAIT, "stuck", 0},
+	{"no-note", BLX__UNIT_IS_RUNNING, BLX__DO_RESTART, BLX__DO_RESTART, "nobody has asked", 0},
 	{"no-restart", BLX__UNIT_IS_RUNNING, BLX__DO_RESTART, BLX__DO_REPORT_RUNNING,
-		"restart is lost"},
-	{"no-hang", BLX__UNIT_IS_HUNG, BLX__DO_KILL, BLX__DO_WAIT, "stuck"},
+		"restart is lost", 0},
+	{"no-hang", BLX__UNIT_IS_HUNG, BLX__DO_KILL, BLX__DO_WAIT, "stuck", 0},
 	{"no-upgrade", BLX__UNIT_IS_OUTDATED, BLX__DO_RESTART, BLX__DO_REPORT_RUNNING,
-		"old program"},
-	{"no-check", BLX__UNIT_IS_FOUND, BLX__DO_BIND, BLX__DO_START, "data check"},
-	{"no-binding", BLX__UNIT_IS_FOUND, BLX__DO_BIND, BLX__DO_STOP, "may run"},
+		"old program", 0},
+	{"no-check", BLX__UNIT_IS_FOUND, BLX__DO_BIND, BLX__DO_START, "data check", 0},
+	{"no-binding", BLX__UNIT_IS_FOUND, BLX__DO_BIND, BLX__DO_STOP, "may run", 0},
+	{"no-order", BLX__UNIT_IS_DOWN, BLX__DO_START, BLX__DO_START, "before its dependency",
+		~(1U << BLX__IF_ORDERED)},
+	{"no-numbers", BLX__UNIT_IS_DOWN, BLX__DO_START, BLX__DO_START, "with a port",
+		~(1U << BLX__IF_NUMBERED)},
 };
 
 /* Sequences that have failed. Even a shorter search tries them, with all gaps. */
@@ -91,7 +98,24 @@ const struct blx__transition *__wrap_blx__transition_of(const struct blx__situat
 		return row;
 	}
 	wrong.action = planted->instead;
+	wrong.conditions = row->conditions & planted->keeps;
 	return &wrong;
+}
+
+/* The search gives "after" and ports to some kinds only, so each row is checked here. */
+static void check_row(const struct blx__situation *situation, const struct blx__transition *row)
+{
+	bool starts = row->action == BLX__DO_START || row->action == BLX__DO_RESTART ||
+		      row->action == BLX__DO_BIND;
+	bool lacks_process = situation->phase <= BLX__UNIT_IS_UNSYNCED ||
+			     situation->phase == BLX__UNIT_IS_RESTART_WAIT ||
+			     situation->phase == BLX__UNIT_IS_RESTART_LOST;
+
+	INVARIANT(starts == ((row->conditions >> BLX__IF_NUMBERED & 1) != 0));
+	if (row->action == BLX__DO_CLAIM ||
+		(starts && lacks_process && situation->goal != BLX__GOAL_LAUNCH)) {
+		INVARIANT((row->conditions >> BLX__IF_ORDERED & 1) != 0);
+	}
 }
 
 /* blx__transition_of() asserts that exactly one row covers a situation. */
@@ -110,7 +134,7 @@ static unsigned check_table(void)
 		rest /= BLX__UNIT_PHASE_COUNT;
 		situation.failure = rest % BLX__UNREPORTED_COUNT;
 		situation.recorded = rest / BLX__UNREPORTED_COUNT;
-		(void)__real_blx__transition_of(&situation);
+		check_row(&situation, __real_blx__transition_of(&situation));
 	}
 	return count;
 }

@@ -11,10 +11,10 @@
 #define OWN_TIMEOUT_NS (600 * S)
 
 const char *const kind_names[] = {
-	"exclusive", "restarting", "shared", "data", "vm", "job", "waived"};
+	"exclusive", "dependent", "restarting", "shared", "data", "vm", "job", "waived"};
 const char *const event_names[] = {"start", "stop", "restart", "move", "maintenance", "crash",
 	"stop-by-hand", "start-by-hand", "check-fails", "start-fails", "stop-hangs", "bus", "lease",
-	"member", "upgrade", "program"};
+	"member", "upgrade", "dependency", "port-taken", "program"};
 
 static void require(struct world *world, bool holds, const char *violation)
 {
@@ -246,6 +246,7 @@ static void apply_report(struct world *world)
 	const struct blx__agent_step *step = &world->report;
 
 	record->said_awaits_program = world->reports_awaited;
+	world->port = world->reported_port;
 	if (step->action == BLX__DO_REFUSE) {
 		record->restarted = record->restart;
 		world->outdated_pid = 0;
@@ -341,6 +342,7 @@ static void take_record(struct world *world)
 	bool is_first = world->wish_revision == 0;
 
 	world->wish = world->record;
+	world->wish_port = world->port;
 	world->wish_revision = world->revision;
 	send(world,
 		(struct blx__lifecycle_event){.kind = BLX__ON_RECORD,
@@ -369,6 +371,11 @@ static void send_call(struct world *world, const struct blx__agent_step *step)
 				wish->restart > wish->restarted ||
 				wish->seen != BLX_SERVICE_STOPPED || !wish->said_upgrading,
 			"a start in the middle of an upgrade");
+		require(world,
+			!is_new_run || world->kind != KIND_DEPENDENT ||
+				(world->wish_port > world->taken_port &&
+					world->wish_port == world->chosen_port),
+			"a start with a port that is taken or not recorded");
 	} else {
 		require(world,
 			!blx__agent_wish_is_to_run(wish) || world->unit.state != UNIT_UP ||
@@ -399,7 +406,26 @@ static bool awaits_program(const struct world *world)
 	       (world->wish.said_awaits_program || world->start.verb == 0);
 }
 
-static void poll_member(struct world *world)
+/* As agent_assign.c. A process that runs keeps its number. */
+static bool assign_port(struct world *world, enum blx__action action)
+{
+	if (action == BLX__DO_BIND) {
+		return true;
+	}
+	world->chosen_port = world->taken_port + 1;
+	return world->chosen_port == world->wish_port;
+}
+
+static void judge_order(struct world *world, const struct blx__agent_step *step)
+{
+	bool begins = world->kind == KIND_JOB
+			      ? step->action == BLX__DO_CLAIM
+			      : step->verb == BLX_UNIT_START && !blx__unit_is_up(&world->status);
+
+	require(world, !begins || !world->lacks_dependency, "a start before its dependency");
+}
+
+static void poll_machine(struct world *world, struct blx__agent_step *ret_step)
 {
 	static const blx_error not_found = {.code = BLX_EDEPENDENCY, .message = "not found"};
 	struct blx__agent_view view = {.wish = &world->wish,
@@ -417,23 +443,43 @@ static void poll_member(struct world *world)
 		.has_data = world->kind == KIND_DATA,
 		.lacks_program = world->program != PROGRAM_PRESENT,
 		.program_error = world->program == PROGRAM_FAILED ? &not_found : NULL,
+		.awaits_dependency = world->lacks_dependency,
+		.dependency = "db",
+		.dependency_state = BLX__DEPENDENCY_STOPPED,
+		.lacks_numbers = world->kind == KIND_DEPENDENT,
 		.unready = "sick"};
-	struct blx__agent_step step;
+	const struct blx__lifecycle_event poll = {.kind = BLX__ON_POLL, .view = &view};
 
 	if (world->unit.is_sick && world->unit.state == UNIT_UP) {
 		view.health = world->wish.failures > world->sick_failures ? BLX__CHECK_REPORTED
 									  : BLX__CHECK_GAVE_UP;
 	}
-	send(world, (struct blx__lifecycle_event){.kind = BLX__ON_POLL, .view = &view}, &step);
+	send(world, poll, ret_step);
+	if (ret_step->awaited == BLX__IF_NUMBERED && assign_port(world, ret_step->row->action)) {
+		view.lacks_numbers = false;
+		send(world, poll, ret_step);
+	}
+}
+
+static void poll_member(struct world *world)
+{
+	struct blx__agent_step step;
+	unsigned port;
+
+	poll_machine(world, &step);
+	port = world->chosen_port != 0 ? world->chosen_port : world->wish_port;
+	judge_order(world, &step);
 	if (step.verb != 0) {
 		send_call(world, &step);
 	}
 	if ((blx__agent_step_reports(&step) || step.restart_digest != 0 ||
 		    step.action == BLX__DO_REFUSE ||
 		    (world->wish.owned &&
-			    awaits_program(world) != world->wish.said_awaits_program)) &&
+			    (awaits_program(world) != world->wish.said_awaits_program ||
+				    port != world->wish_port))) &&
 		world->report_revision == 0) {
 		world->report = step;
+		world->reported_port = port;
 		world->reports_awaited = awaits_program(world);
 		world->report_revision = world->wish_revision;
 		send(world,
@@ -469,6 +515,7 @@ static void restart_member(struct world *world)
 	world->state = (struct blx__lifecycle){.set_up = 0};
 	world->start.verb = world->stop.verb = 0;
 	world->unit.is_of_member = false;
+	world->chosen_port = 0;
 	world->report_revision = 0;
 	world->lease = BLX__HOST_LEASE_AWAITED;
 	send(world,
@@ -577,6 +624,16 @@ bool world_apply(struct world *world, enum event event)
 		restart_member(world);
 	} else if (event == EVENT_UPGRADE) {
 		step_upgrade(world);
+	} else if (event == EVENT_DEPENDENCY) {
+		if (!world->record.has_after) {
+			return false;
+		}
+		world->lacks_dependency = !world->lacks_dependency;
+	} else if (event == EVENT_PORT_TAKEN) {
+		if (has_process(world) || world->port <= world->taken_port) {
+			return false;
+		}
+		world->taken_port = world->port;
 	} else if (event == EVENT_PROGRAM) {
 		if (world->kind == KIND_VM) {
 			return false;
@@ -611,6 +668,7 @@ void world_init(struct world *world, enum kind kind)
 			.seen = BLX_SERVICE_STOPPED,
 			.epoch = 1,
 			.vm = kind == KIND_VM,
+			.has_after = kind == KIND_DEPENDENT || kind == KIND_VM || kind == KIND_JOB,
 			.job_state = kind == KIND_JOB ? BLX__JOB_IDLE : BLX__JOB_NONE,
 			.stop_ms = 500},
 		.revision = 1,
@@ -657,6 +715,7 @@ void world_settle(struct world *world)
 
 	world->has_quorum = true;
 	world->program = PROGRAM_PRESENT;
+	world->lacks_dependency = false;
 	while (world->upgrade != UPGRADE_NONE) {
 		step_upgrade(world);
 	}
@@ -667,6 +726,8 @@ void world_settle(struct world *world)
 		world_tick(world, (ticks < 10 ? 1 : 20) * S);
 	} while (!is_fulfilled(world) && ++ticks < TICKS_MAX);
 	require(world, ticks < TICKS_MAX, "the service is stuck");
+	require(world, world->unit.state != UNIT_UP || !world->record.said_awaits_dependency,
+		"the record of a service that runs says that it waits");
 	require(world, world->unit.state != UNIT_UP || world->unit.pid != world->outdated_pid,
 		"a restart is lost");
 	require(world,

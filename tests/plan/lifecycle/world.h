@@ -8,6 +8,8 @@
 
 enum kind {
 	KIND_EXCLUSIVE,
+	KIND_DEPENDENT, /* exclusive, with "after" and an "auto" port. VMs and jobs have "after" too
+			 */
 	KIND_RESTARTING, /* exclusive, with Restart= */
 	KIND_SHARED,
 	KIND_DATA,
@@ -33,6 +35,8 @@ enum event {
 	EVENT_LEASE,       /* likewise, with the quorum */
 	EVENT_MEMBER,      /* restarts */
 	EVENT_UPGRADE,     /* a package stops the unit, then replaces its program, and then ends */
+	EVENT_DEPENDENCY,  /* the service in "after" stops, or is ready again */
+	EVENT_PORT_TAKEN,  /* by another program, while the unit has no process */
 	EVENT_PROGRAM,     /* the host must fetch one, then fails to, and then has it */
 	EVENT_COUNT
 };
@@ -75,6 +79,8 @@ struct world {
 	uint64_t revision;
 	bool is_leaving;
 	bool runs_elsewhere;
+	bool lacks_dependency;
+	unsigned port; /* of the record; 0: none */
 
 	/* The host. */
 	struct unit unit;
@@ -83,12 +89,16 @@ struct world {
 	bool is_gate_open;
 	enum { PROGRAM_PRESENT, PROGRAM_FETCHING, PROGRAM_FAILED } program;
 	enum { UPGRADE_NONE, UPGRADE_STOPS, UPGRADE_UNPACKED } upgrade;
-	unsigned version; /* of the installed program */
+	unsigned version;    /* of the installed program */
+	unsigned taken_port; /* other programs have all numbers up to this one */
 
 	/* Its member. */
 	struct blx__lifecycle state;
 	struct blx__agent_wish wish;
 	uint64_t wish_revision; /* 0: none yet */
+	unsigned wish_port;
+	unsigned chosen_port; /* 0: none */
+	unsigned reported_port;
 	enum blx__host_lease lease;
 	blx_unit_status status;
 	struct call start;

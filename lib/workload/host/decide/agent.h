@@ -10,6 +10,7 @@
 #include "core/base/time.h"
 #include "store/record/table/structs.h"
 #include "store/record/service/host_id.h"
+#include "store/record/service/start_order.h"
 #include "workload/host/decide/lifecycle_table.h"
 
 #include <blixard/unit.h>
@@ -231,6 +232,12 @@ struct blx__agent_view {
 	bool is_upgrading;   /* the host's package manager is at work */
 	bool is_replaced;    /* it runs a program or library whose file was replaced */
 
+	/* Its next start. */
+	bool awaits_dependency; /* a service in its "after" is not ready */
+	const char *dependency; /* the first such service; NULL: the names could not be read */
+	enum blx__dependency dependency_state;
+	bool lacks_numbers; /* it has "auto" ports, and their numbers are not checked just now */
+
 	/* Its next stop. */
 	bool awaits_dependents; /* a service that has it in "after" stops on this host first */
 	bool awaits_timeout;    /* systemd is about to get its raised stop timeout */
@@ -257,9 +264,10 @@ struct blx__agent_view {
 struct blx__agent_step {
 	const struct blx__transition *row; /* of a poll */
 	enum blx__action action;           /* the row's, if its conditions hold */
-	int waiver;                        /* of a poll: the enum blx_waiver for the record */
-	bool logs_error;                   /* of the call that has ended */
-	int verb;                          /* enum blx_unit_verb to call; 0: none */
+	enum blx__condition awaited; /* the row's first that does not hold, or BLX__IF_COUNT */
+	int waiver;                  /* of a poll: the enum blx_waiver for the record */
+	bool logs_error;             /* of the call that has ended */
+	int verb;                    /* enum blx_unit_verb to call; 0: none */
 	int seen;           /* enum blx_service_state to report; BLX_SERVICE_UNKNOWN: none */
 	bool is_note;       /* report the reason and detail, and nothing else */
 	bool is_calm;       /* report that half of the failures are forgotten, and nothing else */

@@ -478,6 +478,14 @@ static enum blx__restart_wait restart_wait_of(const struct blx__poll *poll)
 		       : BLX__RESTART_WAITS_NOT;
 }
 
+static enum blx__condition first_awaited(
+	const struct blx__poll *poll, const struct blx__transition *row)
+{
+	uint32_t unmet = row->conditions & ~poll->conditions;
+
+	return unmet != 0 ? (enum blx__condition)__builtin_ctz(unmet) : BLX__IF_COUNT;
+}
+
 /* These hold whatever the table says. */
 static void check_effects(const struct blx__poll *poll, const struct blx__agent_step *effects)
 {
@@ -526,10 +534,11 @@ static void on_poll(struct blx__lifecycle *state, const struct blx__lifecycle_ev
 	row = blx__transition_of(&poll.situation);
 	INVARIANT(row->action != BLX__DO_IMPOSSIBLE);
 	effects->row = row;
-	blx__poll_effects(&poll,
-		(row->conditions & ~poll.conditions) == 0 ? row->action : BLX__DO_WAIT, effects);
+	effects->awaited = first_awaited(&poll, row);
+	blx__poll_effects(
+		&poll, effects->awaited == BLX__IF_COUNT ? row->action : BLX__DO_WAIT, effects);
 	/* A note is written once. A second one would erase the proof of a call that was sent. */
-	if ((row->conditions & ~poll.conditions) == UINT32_C(1) << BLX__IF_NOTED &&
+	if (effects->awaited == BLX__IF_NOTED &&
 		view->restart_digest != poll.wish->restart_digest) {
 		INVARIANT(poll.status != NULL); /* no such row covers an unknown phase */
 		effects->restart_digest = view->restart_digest;
@@ -585,7 +594,7 @@ static void on_notice(struct blx__lifecycle *state, const struct blx__lifecycle_
 void blx__lifecycle_step(struct blx__lifecycle *state, const struct blx__lifecycle_event *event,
 	struct blx__agent_step *ret_effects)
 {
-	*ret_effects = (struct blx__agent_step){.action = BLX__DO_WAIT};
+	*ret_effects = (struct blx__agent_step){.action = BLX__DO_WAIT, .awaited = BLX__IF_COUNT};
 	switch (event->kind) {
 	case BLX__ON_POLL:
 		on_poll(state, event, ret_effects);

@@ -65,6 +65,34 @@ static void note_late_stop(const struct blx__poll *poll, struct blx__agent_step 
 	}
 }
 
+static void note_dependency(const struct blx__poll *poll, struct blx__agent_step *step)
+{
+	const struct blx__agent_wish *wish = poll->wish;
+
+	if (poll->view->dependency == NULL) {
+		return;
+	}
+	step->reason = BLX_REASON_DEPENDENCY_PENDING;
+	blx__dependency_explain(poll->view->dependency, poll->view->dependency_state, step->detail,
+		sizeof step->detail);
+	/* A drain takes a service that is down at once, and would wait for one that is Starting. */
+	if (wish->seen == BLX_SERVICE_UNKNOWN) {
+		step->seen = BLX_SERVICE_STOPPED;
+	} else {
+		step->is_note = !wish->said_awaits_dependency ||
+				!blx__agent_is_same_detail(step->detail, wish->detail);
+	}
+}
+
+/* The claim of a job's run replaces the reason anyway. */
+static void note_dependencies_ready(const struct blx__poll *poll, struct blx__agent_step *step)
+{
+	if (poll->wish->said_awaits_dependency && poll->wish->job_state == BLX__JOB_NONE &&
+		(step->verb == BLX_UNIT_START || step->awaited == BLX__IF_NUMBERED)) {
+		step->is_note = true; /* with no reason */
+	}
+}
+
 /* A maintenance has ended the wait of a restart for another service. */
 static void note_ended_wait(const struct blx__poll *poll, struct blx__agent_step *step)
 {
@@ -193,6 +221,10 @@ void blx__poll_add_notes(const struct blx__poll *poll, struct blx__agent_step *e
 		note_silence(poll, effects);
 		return;
 	}
+	if (effects->awaited == BLX__IF_ORDERED) {
+		note_dependency(poll, effects);
+		return;
+	}
 	if ((runs && poll->wish->job_state != BLX__JOB_NONE) ||
 		(may_run && goal == BLX__GOAL_RECEIVE)) {
 		return;
@@ -211,4 +243,5 @@ void blx__poll_add_notes(const struct blx__poll *poll, struct blx__agent_step *e
 	} else if (runs) {
 		note_readiness(poll, poll->view->readiness, poll->view->unready, effects);
 	}
+	note_dependencies_ready(poll, effects);
 }

@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/time.h"
+#include "workload/host/decide/start_order.h"
 #include "workload/host/decide/stay_host.h"
 
 #include <string.h>
@@ -75,6 +76,12 @@ static bool is_upgraded(const struct blx__poll *poll)
 	       blx__poll_is_restart_due(poll);
 }
 
+static bool is_ordered(const struct blx__poll *poll)
+{
+	return !poll->view->awaits_dependency ||
+	       !blx__agent_start_may_wait(poll->wish, poll->status);
+}
+
 static uint32_t bit_if(enum blx__condition condition, bool holds)
 {
 	return (uint32_t)holds << condition;
@@ -95,7 +102,8 @@ uint32_t blx__poll_conditions(const struct blx__poll *poll)
 	       bit_if(BLX__IF_UPGRADED, is_upgraded(poll)) |
 	       bit_if(BLX__IF_IN_TURN, !view->awaits_dependents) |
 	       bit_if(BLX__IF_EXTENDED, !view->awaits_timeout) |
-	       bit_if(BLX__IF_NOTED, is_noted(poll)) |
+	       bit_if(BLX__IF_NOTED, is_noted(poll)) | bit_if(BLX__IF_ORDERED, is_ordered(poll)) |
+	       bit_if(BLX__IF_NUMBERED, !view->lacks_numbers) |
 	       bit_if(BLX__IF_SETTLED, unchanged_ns >= SETTLE_NS) |
 	       bit_if(BLX__IF_CERTAIN, is_certain(poll)) | bit_if(BLX__IF_PROVEN, is_proven(poll)) |
 	       bit_if(BLX__IF_STABLE,
@@ -151,7 +159,7 @@ static enum blx__goal goal_of_job(const struct blx__poll *poll)
 	}
 }
 
-/* A start that waits for another service is reported as Stopped (start_order.c). */
+/* A start that waits for another service is reported as Stopped (lifecycle_notes.c). */
 static bool is_start_pending(const struct blx__agent_wish *wish)
 {
 	return wish->seen == BLX_SERVICE_UNKNOWN ||

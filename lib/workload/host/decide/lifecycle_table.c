@@ -67,7 +67,8 @@ const struct blx__transition blx__transitions[] = {
 	/* == The service runs under a waiver */
 	/* No other host can have the service. */
 	{G(RUN) | G(RESTART) | G(DEFER), M(WAIVED), INACTIVE, ANY, ANY,
-		DO(START), IF(MAY_START) | IF(DELIVERED) | IF(SETTLED) | IF(UPGRADED)},
+		DO(START), IF(MAY_START) | IF(DELIVERED) | IF(UPGRADED) | IF(SETTLED) |
+			IF(ORDERED) | IF(NUMBERED)},
 	/* Everything else needs the lease. */
 	{G(RUN) | G(RESTART) | G(DEFER), M(WAIVED), KNOWN & ~INACTIVE, ANY, ANY,
 		DO(WAIT), 0},
@@ -128,10 +129,12 @@ const struct blx__transition blx__transitions[] = {
 		DO(REPORT_END), IF(SETTLED)},
 	/* The start also fulfils a restart. */
 	{G(RUN) | G(RESTART), M(FULL), P(DOWN), ~F(START), ANY,
-		DO(START), IF(MAY_START) | IF(DELIVERED) | IF(NOTED) | IF(UPGRADED)},
+		DO(START), IF(MAY_START) | IF(DELIVERED) | IF(UPGRADED) | IF(NOTED) |
+			IF(ORDERED) | IF(NUMBERED)},
 	/* systemd would leave the unit so for ever. */
 	{G(RUN) | G(RESTART), M(FULL), P(RESTART_LOST), F(NONE), ANY,
-		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(NOTED)},
+		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(NOTED) | IF(ORDERED) |
+			IF(NUMBERED)},
 	/* The record may be about a former member of this name. */
 	{G(RUN) | G(RESTART), M(KEEP), P(DOWN) | P(STALE) | P(UNLOADABLE), ~F(START), ANY,
 		DO(WAIT), 0},
@@ -162,15 +165,16 @@ const struct blx__transition blx__transitions[] = {
 	/* == The service is to run, and its unit runs or systemd works on it */
 	/* The unit is not interrupted. A restart that is due follows. */
 	{SERVICE, ALLOWED, P(FOUND), ~F(START), ANY,
-		DO(BIND), IF(MAY_START)},
+		DO(BIND), IF(MAY_START) | IF(NUMBERED)},
 	/* Only a start adds the address. */
 	{STEADY, ALLOWED, P(NO_ADDRESS), ~F(START), ANY,
-		DO(BIND), IF(MAY_START)},
+		DO(BIND), IF(MAY_START) | IF(NUMBERED)},
 	/* An operator's restart does not wait for RestartSec=. */
 	{G(RESTART), ALLOWED,
 	 P(RUNNING) | P(NO_ADDRESS) | P(FAILING) | P(UNHEALTHY) | P(OUTDATED) | P(RESTART_WAIT),
 	 ~F(START), ANY,
-		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(NOTED) | IF(EXTENDED)},
+		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(EXTENDED) | IF(NOTED) |
+			IF(ORDERED) | IF(NUMBERED)},
 	/* systemd would repeat that for ever, without any notice. */
 	{STEADY, ALLOWED,
 	 P(RUNNING) | P(FAILING) | P(UNHEALTHY) | P(OUTDATED) | P(RESTART_WAIT), F(CRASH), ANY,
@@ -183,10 +187,11 @@ const struct blx__transition blx__transitions[] = {
 		DO(REPORT_CHECK), 0},
 	/* The leader has not moved the service. */
 	{G(RUN), ALLOWED, P(UNHEALTHY), F(NONE), ANY,
-		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(NOTED)},
+		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(NOTED) | IF(NUMBERED)},
 	/* The package's own start has found the unit running, and has done nothing. */
 	{G(RUN), ALLOWED, P(OUTDATED), F(NONE), ANY,
-		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(NOTED) | IF(EXTENDED)},
+		DO(RESTART), IF(MAY_START) | IF(DELIVERED) | IF(EXTENDED) | IF(NOTED) |
+			IF(NUMBERED)},
 	/* These phases are not defined in maintenance. */
 	{G(MAINTAIN), ALLOWED, P(FAILING) | P(UNHEALTHY) | P(OUTDATED), F(NONE), ANY,
 		DO(IMPOSSIBLE), 0},
@@ -256,12 +261,12 @@ const struct blx__transition blx__transitions[] = {
 	/* The call ends first. */
 	{G(CLAIM), M(FULL), IN_FLIGHT, ~F(START), ANY,
 		DO(WAIT), 0},
-	/* Only the process that writes the claim starts the run. */
+	/* Only the process that writes the claim starts the run. Until then the run can move. */
 	{G(CLAIM), M(FULL), INACTIVE, ~F(START), ANY,
-		DO(CLAIM), IF(MAY_START) | IF(DELIVERED) | IF(GUARDED)},
+		DO(CLAIM), IF(MAY_START) | IF(DELIVERED) | IF(GUARDED) | IF(ORDERED)},
 	/* The claim is stored. */
 	{G(LAUNCH), M(FULL), KNOWN & ~IN_FLIGHT, ANY, ANY,
-		DO(START), IF(MAY_START) | IF(DELIVERED) | IF(WRITTEN)},
+		DO(START), IF(MAY_START) | IF(DELIVERED) | IF(WRITTEN) | IF(NUMBERED)},
 	/* The call ends first. */
 	{G(LAUNCH), M(FULL), IN_FLIGHT, ANY, ANY,
 		DO(WAIT), 0},

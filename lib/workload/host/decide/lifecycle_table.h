@@ -108,7 +108,8 @@ enum blx__recorded {
 	BLX__RECORDED_COUNT
 };
 
-/* What a row may wait for. */
+/* What a row may wait for. The host itself works towards the last three, each as soon as the
+ * row's earlier conditions hold. */
 enum blx__condition {
 	BLX__IF_MAY_START, /* the back-off is over, and neither the allow list nor the data forbid
 			    * a start. The copy of a VM also needs a valid lease */
@@ -120,9 +121,6 @@ enum blx__condition {
 			    * have stopped or exceeded their timeouts */
 	BLX__IF_EXTENDED,  /* the stop timeout was not raised since the start, or the host has tried
 			    * to give systemd the new one */
-	BLX__IF_NOTED,     /* no restart is requested, or the record shows it: it awaits no
-			    * program, and has the process that is to be replaced. The host writes
-			    * that first, so that a restarted member does not repeat the restart */
 	BLX__IF_SETTLED,   /* the status has not changed for 0.3 s */
 	BLX__IF_CERTAIN,   /* a shutdown of the host cannot be the cause of the failed start */
 	BLX__IF_PROVEN,    /* the unit is up for as long as its last back-off, at most 30 s */
@@ -133,13 +131,21 @@ enum blx__condition {
 	BLX__IF_WRITTEN,   /* no report is in flight */
 	BLX__IF_PROCESS,   /* the job has a process, and the record does not say so */
 	BLX__IF_FINAL,     /* a shutdown of the host cannot be the cause of the job's failure */
+	BLX__IF_NOTED,     /* no restart is requested, or the record shows it: it awaits no
+			    * program, and has the process that is to be replaced. The host writes
+			    * that first, so that a restarted member does not repeat the restart */
+	BLX__IF_ORDERED,   /* each service in its "after" is ready. Only a unit that is down, or a
+			    * VM that is not up, waits for that, and not in a migration. The
+			    * host reports which service it waits for */
+	BLX__IF_NUMBERED,  /* the record has numbers for the "auto" ports that the process can
+			    * get. The host chooses or checks them, and writes new ones first */
 	BLX__IF_COUNT
 };
 
 /* What the host does. */
 enum blx__action {
 	BLX__DO_WAIT,           /* nothing */
-	BLX__DO_START,          /* check the data, wait for "after", and start the unit */
+	BLX__DO_START,          /* check the data, and start the unit */
 	BLX__DO_BIND,           /* bind the running unit to the guard, and add its address */
 	BLX__DO_RESTART,        /* restart the unit; boot a VM whose guest does not run */
 	BLX__DO_STOP,           /* stop the unit; kill it if the last stop has failed */
@@ -155,7 +161,7 @@ enum blx__action {
 	BLX__DO_REPORT_LEFT,    /* remove this host from the record */
 	BLX__DO_REFUSE,         /* answer the restart with the error of its program */
 	BLX__DO_FORGIVE,        /* halve the count of failures */
-	BLX__DO_CLAIM,          /* wait for "after", and claim the job's run in the record */
+	BLX__DO_CLAIM,          /* claim the job's run in the record */
 	BLX__DO_DECLINE,        /* report Failed and leave the run unclaimed, so that it can move */
 	BLX__DO_REPORT_OUTCOME, /* report how the run has ended */
 	BLX__DO_IMPOSSIBLE,     /* the definitions exclude this situation, which is asserted */

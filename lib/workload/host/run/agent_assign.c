@@ -13,7 +13,7 @@
 #include "core/base/mem.h"
 #include "store/record/service/definition.h"
 #include "store/record/service/ports.h"
-#include "workload/host/run/agent_record.h"
+#include "store/record/table/owned.h"
 
 #include <string.h>
 
@@ -242,7 +242,7 @@ static bool choose(struct blx__agent_entry *entry, const struct blx__service *se
 
 /* ---- steps ---------------------------------------------------------------------- */
 
-static void follow_unit(struct blx__agent_entry *entry)
+void blx__agent_assign_observe(struct blx__agent_entry *entry, struct blx__agent_view *view)
 {
 	struct blx__agent_assigned *assigned = &entry->assigned;
 
@@ -254,33 +254,24 @@ static void follow_unit(struct blx__agent_entry *entry)
 	} else if (assigned->count > 0 && entry->state.set_up == entry->wish.epoch) {
 		assigned->is_exclusive = true; /* this process has bound a unit that it has found */
 	}
+	view->lacks_numbers = assigned->has_auto || assigned->count > 0 || assigned->is_exclusive;
 }
 
-/* The start of a unit that is up only binds it. But a unit that the cluster has not started lacks
- * its variables, and is then restarted (units/unit_deliver.c). */
-static bool makes_process(
-	const struct blx__agent_entry *entry, const struct blx__service *service, int verb)
+/* A unit that the cluster has not started lacks its variables, so its binding restarts it
+ * (units/unit_deliver.c). */
+static bool makes_process(const struct blx__agent_entry *entry, const struct blx__service *service,
+	enum blx__action action)
 {
-	return verb == BLX_UNIT_RESTART || !blx__unit_is_up(&entry->status) ||
+	return action != BLX__DO_BIND ||
 	       (service->assigned_ports_count == 0 && !blx__service_is_restart_pending(service)) ||
 	       brings_taken_number(entry, service);
 }
 
-void blx__agent_assign_step(
-	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_step *step)
+bool blx__agent_assign_numbers(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, enum blx__action action)
 {
-	struct blx__service *service;
+	BLX__CLEANUP_RECORD struct blx__service *service = blx__agent_read(entry, tree);
 
-	follow_unit(entry);
-	if ((step->verb != BLX_UNIT_START && step->verb != BLX_UNIT_RESTART) ||
-		(!entry->assigned.has_auto && entry->assigned.count == 0 &&
-			!entry->assigned.is_exclusive)) {
-		return;
-	}
-	service = blx__agent_read(entry, tree);
-	if (service == NULL || (makes_process(entry, service, step->verb) &&
-				       !(choose(entry, service) && entry->assigned.is_recorded))) {
-		step->verb = 0;
-	}
-	blx__agent_record_destroy(service);
+	return service != NULL && (!makes_process(entry, service, action) ||
+					  (choose(entry, service) && entry->assigned.is_recorded));
 }

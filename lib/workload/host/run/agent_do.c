@@ -530,6 +530,8 @@ static void view_of(
 	}
 	entry->driver->observe(entry, view);
 	observe_program(entry, tree, view);
+	blx__agent_order_observe(entry, tree, view);
+	blx__agent_assign_observe(entry, view);
 }
 
 static void observe_readiness(
@@ -544,19 +546,17 @@ static void observe_readiness(
 	view->paused = view->paused != NULL && has_host_reports(tree) ? view->paused : NULL;
 }
 
-/* A job's run waits for other services before its claim, so that it can still move. */
-static void keep_order(
-	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_step *step)
+static void poll_machine(struct blx__agent_entry *entry, const struct blx__tree *tree,
+	const struct blx__agent_view *view, struct blx__agent_step *ret_step)
 {
-	if (step->action == BLX__DO_CLAIM) {
-		struct blx__agent_step ordered = {.verb = BLX_UNIT_START, .waiver = step->waiver};
-
-		blx__agent_keep_order(entry, tree, &ordered);
-		if (ordered.verb == 0) {
-			*step = ordered;
-		}
-	} else if (entry->wish.job_state == BLX__JOB_NONE) {
-		blx__agent_keep_order(entry, tree, step);
+	blx__agent_send(entry, &(struct blx__lifecycle_event){.kind = BLX__ON_POLL, .view = view},
+		ret_step);
+	if (ret_step->finds_restart_done) {
+		entry->started_with = entry->wish.command;
+		entry->next_stop.run_ms = entry->wish.stop_ms;
+		blx__agent_delivery_start(entry, entry->delivery.defined);
+		entry->inputs.started = blx__agent_inputs_digest(entry, tree);
+		entry->inputs.is_known = true;
 	}
 }
 
@@ -599,18 +599,14 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 		observe_readiness(entry, tree, &view);
 		view.unfit = blx__agent_is_unfit(entry, unfit) ? unfit : NULL;
 	}
-	blx__agent_send(
-		entry, &(struct blx__lifecycle_event){.kind = BLX__ON_POLL, .view = &view}, &step);
-	step.is_readiness = step.is_readiness && has_host_reports(tree);
-	if (step.finds_restart_done) {
-		entry->started_with = entry->wish.command;
-		entry->next_stop.run_ms = entry->wish.stop_ms;
-		blx__agent_delivery_start(entry, entry->delivery.defined);
-		entry->inputs.started = blx__agent_inputs_digest(entry, tree);
-		entry->inputs.is_known = true;
+	poll_machine(entry, tree, &view, &step);
+	/* Another program may take a port at any time, so the check counts only in this step. */
+	if (step.awaited == BLX__IF_NUMBERED &&
+		blx__agent_assign_numbers(entry, tree, step.row->action)) {
+		view.lacks_numbers = false;
+		poll_machine(entry, tree, &view, &step);
 	}
-	keep_order(entry, tree, &step);
-	blx__agent_assign_step(entry, tree, &step);
+	step.is_readiness = step.is_readiness && has_host_reports(tree);
 	if (step.verb == BLX_UNIT_START || step.verb == BLX_UNIT_RESTART) {
 		start(entry, tree, &step);
 	} else if (step.verb != 0) {

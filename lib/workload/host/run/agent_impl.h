@@ -221,7 +221,7 @@ static inline void blx__agent_notify(
 /* ---- agent_record.c ---- */
 
 /* Decodes the record of the entry's service from the tree. NULL: its revision is not that of
- * the wish, or out of memory. The caller frees the record and its extra. */
+ * the wish, or out of memory. The caller destroys the record (table/owned.h). */
 struct blx__service *blx__agent_read(
 	const struct blx__agent_entry *entry, const struct blx__tree *tree);
 
@@ -421,9 +421,12 @@ void blx__agent_row_name_taker(const struct blx__agent_entry *entry, struct blx_
 /* Call after entry->wish was set from the record. */
 void blx__agent_assign_take(struct blx__agent_entry *entry, const struct blx__service *service);
 
-/* Call with each step. Cancels a start until the record has numbers that the unit can use. */
-void blx__agent_assign_step(
-	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_step *step);
+/* Call before each poll. */
+void blx__agent_assign_observe(struct blx__agent_entry *entry, struct blx__agent_view *view);
+
+/* Chooses or checks the numbers for that action. Returns whether the record has them. */
+bool blx__agent_assign_numbers(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, enum blx__action action);
 
 bool blx__agent_assign_is_unreported(const struct blx__agent_entry *entry);
 void blx__agent_assign_report(const struct blx__agent_entry *entry, struct blx__service *service);
@@ -618,9 +621,9 @@ void blx__agent_checks_end(struct blx__agent *agent);
 const char (*blx__agent_after_names(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	size_t *ret_count))[BLX_NAME_SIZE];
 
-/* Replaces a start by a report, while one of the service's "after" is not ready. */
-void blx__agent_keep_order(
-	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_step *step);
+/* Adds the first service in "after" that is not ready to a view that has the status. */
+void blx__agent_order_observe(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view);
 
 /* ---- agent_migrate.c ---- */
 

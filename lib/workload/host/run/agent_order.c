@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Delays the start of a service until those of its "after" are ready (service/start_order.h). The
- * host does that, and not the leader, because a host also starts its services after a boot or a
+ * Finds out whether the services in "after" are ready (service/start_order.h). The host waits for
+ * them, and not the leader, because a host also starts its services after a boot or a
  * crash. Placement therefore never waits, and cannot deadlock with "together-with".
  */
 #include "workload/host/run/agent_impl.h"
@@ -96,24 +96,17 @@ const char (*blx__agent_after_names(struct blx__agent_entry *entry, const struct
 	return after->names;
 }
 
-void blx__agent_keep_order(
-	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_step *step)
+void blx__agent_order_observe(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view)
 {
-	const char *awaited = NULL;
-	enum blx__dependency state = BLX__DEPENDENCY_READY;
-
-	if (step->verb != BLX_UNIT_START) {
+	if (!blx__agent_wish_is_to_run(&entry->wish) ||
+		!blx__agent_start_may_wait(&entry->wish, view->status)) {
 		return;
 	}
-	if (blx__agent_start_may_wait(&entry->wish, &entry->status)) {
-		if (!read_names(entry, tree)) {
-			step->verb = 0;
-			return;
-		}
-		for (size_t i = 0; state == BLX__DEPENDENCY_READY && i < entry->after->count; i++) {
-			awaited = entry->after->names[i];
-			state = state_of(entry->agent, tree, awaited);
-		}
+	view->awaits_dependency = !read_names(entry, tree);
+	for (size_t i = 0; !view->awaits_dependency && i < entry->after->count; i++) {
+		view->dependency = entry->after->names[i];
+		view->dependency_state = state_of(entry->agent, tree, view->dependency);
+		view->awaits_dependency = view->dependency_state != BLX__DEPENDENCY_READY;
 	}
-	blx__plan_start_order(&entry->wish, awaited, state, step);
 }

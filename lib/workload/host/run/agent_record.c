@@ -2,10 +2,10 @@
 #include "workload/host/run/agent_record.h"
 
 #include "core/base/assert.h"
-#include "core/base/mem.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/own_keys.h"
+#include "store/record/table/owned.h"
 
 #include <string.h>
 
@@ -28,12 +28,10 @@ uint32_t blx__agent_cluster_version(const struct blx__tree *tree)
 
 struct blx__service *blx__agent_decode(const struct blx__item *item, const struct blx__tree *tree)
 {
-	struct blx__service *service = blx__malloc(sizeof *service);
+	struct blx__service *service = NULL;
 
-	if (service != NULL &&
-		blx__agent_decode_into(item, blx__agent_cluster_version(tree), service) != 0) {
-		blx__free(service);
-		service = NULL;
+	if (blx__record_create(blx__record_of(BLX_RECORD_SERVICE), item, &service) == 0) {
+		blx__own_keys_hide(service, blx__agent_cluster_version(tree));
 	}
 	return service;
 }
@@ -61,8 +59,5 @@ struct blx__service *blx__agent_read(
 
 void blx__agent_record_destroy(struct blx__service *service)
 {
-	if (service != NULL) {
-		blx__free(service->extra);
-		blx__free(service);
-	}
+	blx__record_destroy(service);
 }
