@@ -6,7 +6,7 @@
  *
  * prints one line of JSON. Connections take the addresses in turn. SIGTERM ends the load early, and
  * its figures are printed as well. Ends with 1 if a watch failed, or an operation, except with
- * --every, where failures are what is looked for.
+ * --every or --may-fail, where failures are what is looked for.
  */
 #include "clock.h"
 #include "watchers.h"
@@ -48,6 +48,7 @@ static int usage(void)
 		"  --every MS       start one operation each MS instead, and find the longest gap\n"
 		"  --rate N         start N operations a second instead, up to 1000 at once\n"
 		"  --timeout MS     of an operation (30000)\n"
+		"  --may-fail       count failed operations, even if all fail, and end with 0\n"
 		"  --watches N      of all written keys, beside the load (0); --fill waits\n"
 		"                   for all their events\n"
 		"  --watch-connections N  for these (1)\n"
@@ -56,6 +57,8 @@ static int usage(void)
 		"  --credentials F  for addresses of TLS\n"
 		"  --wait           when connected, print an empty line and wait for input\n"
 		"  --etcd           the cluster is one of etcd\n"
+		"  --zookeeper      the cluster is one of ZooKeeper; a sync precedes each read\n"
+		"                   that is not local\n"
 		"  --dqlite         the address is the leader of dqlite; puts need --connections "
 		"1\n"
 		"  --dqlite-batched likewise, and all waiting puts share a transaction\n");
@@ -86,6 +89,7 @@ struct options {
 	const char *credentials;
 	const char *watch_at; /* NULL: at the addresses */
 	bool waits;
+	bool may_fail;
 	char **addresses;
 	unsigned addresses_count;
 };
@@ -113,6 +117,18 @@ static int take_etcd(struct bench_loop *loop)
 #else
 	(void)loop;
 	fprintf(stderr, "bench-load: built without libnghttp2, which --etcd needs\n");
+	return -1;
+#endif
+}
+
+static int take_zookeeper(struct bench_loop *loop)
+{
+#ifdef BENCH_ZOOKEEPER
+	loop->api = &bench_zookeeper;
+	return 0;
+#else
+	(void)loop;
+	fprintf(stderr, "bench-load: built without libzookeeper_mt, which --zookeeper needs\n");
 	return -1;
 #endif
 }
@@ -148,6 +164,8 @@ static int parse(struct options *options, int argc, char **argv)
 		{"fill", no_argument, NULL, 'f'},
 		{"wait", no_argument, NULL, 'w'},
 		{"etcd", no_argument, NULL, 'e'},
+		{"zookeeper", no_argument, NULL, 'z'},
+		{"may-fail", no_argument, NULL, 'm'},
 		{"dqlite", no_argument, NULL, 'd'},
 		{"dqlite-batched", no_argument, NULL, 'b'},
 		{"stamp", no_argument, NULL, 's'},
@@ -174,8 +192,10 @@ static int parse(struct options *options, int argc, char **argv)
 			options->loop.stamp = true;
 		} else if (c == 'd' || c == 'b') {
 			options->loop.api = c == 'd' ? &bench_dqlite : &bench_dqlite_batched;
-		} else if (c == 'e') {
-			rv = take_etcd(&options->loop);
+		} else if (c == 'm') {
+			options->may_fail = true;
+		} else if (c == 'e' || c == 'z') {
+			rv = c == 'e' ? take_etcd(&options->loop) : take_zookeeper(&options->loop);
 		} else {
 			rv = c == '?' ? -1 : take_number(known[index].name, optarg, targets[c]);
 		}
@@ -299,7 +319,7 @@ static int run(
 	return rv;
 }
 
-static int report(const struct bench_loop *loop, const struct bench_figures *figures,
+static int report(const struct options *options, const struct bench_figures *figures,
 	const struct bench_heard *heard)
 {
 	printf("{\"done\":%" PRIu64 ",\"done_all\":%" PRIu64 ",\"failed\":%" PRIu64
@@ -314,7 +334,8 @@ static int report(const struct bench_loop *loop, const struct bench_figures *fig
 			heard->failed);
 		return 1;
 	}
-	if (figures->done == 0 || (figures->failed > 0 && loop->every_ms == 0)) {
+	if (!options->may_fail &&
+		(figures->done == 0 || (figures->failed > 0 && options->loop.every_ms == 0))) {
 		fprintf(stderr,
 			"bench-load: %" PRIu64 " operations done, %" PRIu64
 			" failed, one of them with code %d\n",
@@ -358,5 +379,5 @@ int main(int argc, char **argv)
 	if (run(&options, &figures, &heard) != 0) {
 		return 1;
 	}
-	return report(&options.loop, &figures, &heard);
+	return report(&options, &figures, &heard);
 }

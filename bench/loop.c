@@ -296,7 +296,8 @@ static void run_writers(struct run *run, struct writer *writers, unsigned count)
 	while (started > 0) {
 		started -= sem_wait(&run->ended) == 0;
 	}
-	if (run->loop->every_ms == 0 && (run->loop->fill || is_stopped(run))) {
+	if (run->loop->every_ms == 0 && (run->loop->fill || is_stopped(run)) &&
+		bench_ns() < run->until_ns) {
 		run->until_ns = bench_ns();
 	}
 	/* If nothing was answered at the end, that counts, too. */

@@ -47,6 +47,9 @@ extern const struct bench_api bench_dqlite_batched;
 #ifdef BENCH_ETCD
 extern const struct bench_api bench_etcd;
 #endif
+#ifdef BENCH_ZOOKEEPER
+extern const struct bench_api bench_zookeeper; /* without watches and timeouts */
+#endif
 
 struct bench_loop {
 	const struct bench_api *api;

@@ -29,16 +29,24 @@ if dep_dqlite.found()
   executable('bench-dqlite', files('dqlite_node.c'), dependencies: dep_dqlite)
 endif
 
-# The same load for this store, for dqlite and, if libnghttp2 is there, for etcd.
+bench_disk = executable('bench-disk', files('disk.c'))
+
+# The same load for this store, for dqlite and, if their libraries are there, for etcd and ZooKeeper.
 dep_nghttp2 = dependency('libnghttp2', required: false)
-etcd_files = []
-etcd_args = []
+peer_files = []
+peer_args = []
 if dep_nghttp2.found()
-  etcd_files += files('etcd.c', 'etcd_events.c', 'grpc.c')
-  etcd_args += '-DBENCH_ETCD'
+  peer_files += files('etcd.c', 'etcd_events.c', 'grpc.c')
+  peer_args += '-DBENCH_ETCD'
+endif
+dep_zookeeper = meson.get_compiler('c').find_library('zookeeper_mt', required: false)
+if dep_zookeeper.found()
+  peer_files += files('zookeeper.c')
+  peer_args += '-DBENCH_ZOOKEEPER'
+  executable('bench-zookeeper-lock', files('zookeeper_lock.c'), dependencies: dep_zookeeper)
 endif
 bench_load = executable('bench-load', files('load.c', 'watchers.c', 'dqlite.c', 'dqlite_wire.c'),
-  loop_files, etcd_files, c_args: etcd_args,
-  dependencies: [dep_blixard_client, dep_nghttp2, dep_threads])
+  loop_files, peer_files, c_args: peer_args,
+  dependencies: [dep_blixard_client, dep_nghttp2, dep_zookeeper, dep_threads])
 bench_bulk = executable('bench-bulk', files('bulk.c'), loop_files,
   dependencies: [dep_blixard_client, dep_threads])

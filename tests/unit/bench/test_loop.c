@@ -162,6 +162,17 @@ Test(loop, an_answer_after_the_end_makes_no_gap)
 	cr_assert_lt(figures.seconds, 1.9);
 }
 
+Test(loop, a_stop_after_the_end_does_not_prolong_the_load)
+{
+	struct fake fake = {.pause_at = 1, .pause_ms = 300};
+	atomic_bool stop = true;
+
+	struct bench_figures figures =
+		run(&fake, (struct bench_loop){.writers = 1, .keys = 100, .ms = 10, .stop = &stop});
+
+	cr_assert_lt(figures.seconds, 0.02);
+}
+
 Test(loop, stops_early_when_told)
 {
 	struct fake fake = {0};
