@@ -3,6 +3,7 @@
 import collections
 import glob
 import json
+import math
 import os
 import re
 import shutil
@@ -12,7 +13,7 @@ import urllib.request
 
 PORT = os.path.join(os.path.dirname(__file__), "..", "tests", "support", "port.py")
 START_S = 60
-# That of "scripts/deps bench", else the system's, else None.
+# That of "scripts/deps stores", else the system's, else None.
 ETCD = shutil.which(os.path.join(os.path.dirname(__file__), "../build-tools/etcd/usr/bin/etcd")) or shutil.which("etcd")
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))  # the members are on this machine
 
@@ -40,12 +41,17 @@ def until(fact, what, seconds=START_S):
 class Cluster:
     """What both kinds have in common. A subclass knows how a member is made, started and asked."""
     names = ("a", "b", "c")
-    load_flags = ()  # tell bench-load which store it is
+    load_flags: tuple[str, ...] = ()  # tell bench-load which store it is
+    client_build = None  # whose bench-load asks it; None: the measured build
+    value_max = math.inf
+    warm_s = 0  # of load, until it has reached its speed
 
-    def __init__(self, where, network=None):
-        """network: gives each member a host of its own; else all are at 127.0.0.1."""
+    def __init__(self, where, network=None, disks=None):
+        """network: gives each member a host of its own; else all are at 127.0.0.1.
+        disks: by member, the Disk for its data; else all are on the disk of where."""
         self.where = where
         self.network = network
+        self.disks = disks
         self.processes = {}
         self.hosts = {name: network.add(f"{self.title}-{name}") if network else "127.0.0.1"
                       for name in self.names}
@@ -67,6 +73,9 @@ class Cluster:
 
     def path(self, name):
         return os.path.join(self.where, name)
+
+    def data(self, name):
+        return os.path.join(self.disks[name].where, "data") if self.disks else self.path(name)
 
     def start(self, name):
         inside = self.network.inside(f"{self.title}-{name}") if self.network else []
@@ -146,21 +155,37 @@ class Cluster:
         with open(f"/proc/{self.processes[name].pid}/statm", encoding="ascii") as statm:
             return int(statm.read().split()[1]) * os.sysconf("SC_PAGESIZE") / 1e6
 
+    def reset_peaks(self):
+        for process in self.processes.values():
+            with open(f"/proc/{process.pid}/clear_refs", "w", encoding="ascii") as refs:
+                refs.write("5")
+
+    def peak_mb(self, name):
+        """The greatest resident size since reset_peaks()."""
+        with open(f"/proc/{self.processes[name].pid}/status", encoding="ascii") as status:
+            found = re.search(r"\nVmHWM:\s*(\d+)", status.read())
+        if found is None:
+            raise Fault(f"the member {name} of {self.title} has ended")
+        return int(found[1]) * 1024 / 1e6
+
+    def drop_history(self):
+        """Frees the disk of a store that keeps all history by default."""
+
 
 class Blixard(Cluster):
     """A cluster of this project, with encrypted connections between members."""
     title = "blixard"
     transport = ()
 
-    def __init__(self, where, build, options=(), network=None):
-        super().__init__(where, network)
+    def __init__(self, where, build, options=(), network=None, disks=None):
+        super().__init__(where, network, disks)
         self.program = os.path.join(build, "cli", "blixard")
         self.options = list(options)
         self.at = {name: f"{host}:{free_port()}" for name, host in self.hosts.items()}
         self.run("cluster", "init", "--bundle", where, *self.transport,
                  *(f"{name}={at}" for name, at in self.at.items()))
         for name in self.names:
-            self.run("cluster", "init", "--data-dir", self.path(name), "--from",
+            self.run("cluster", "init", "--data-dir", self.data(name), "--from",
                      self.path(name + ".bundle"))
 
     def run(self, *words):
@@ -179,7 +204,7 @@ class Blixard(Cluster):
                        "--role", role).strip()
 
     def add_learner(self, name, port):
-        self.run("cluster", "join", "--data-dir", self.path(name), "--timeout", "20s",
+        self.run("cluster", "join", "--data-dir", self.data(name), "--timeout", "20s",
                  "--address", f"127.0.0.1:{port}", "--token", self.token(name, "learner"))
 
     def join(self, name):
@@ -189,7 +214,7 @@ class Blixard(Cluster):
         until(lambda: self.status(name).get("caught_up"), f"{name} with all data")
 
     def command(self, name):
-        return [self.program, "node", "run", "--data-dir", self.path(name), "--socket",
+        return [self.program, "node", "run", "--data-dir", self.data(name), "--socket",
                 self.path(name + ".sock"), "--log-level", "warn", *self.options]
 
     def status(self, name):
@@ -221,6 +246,23 @@ class Blixard(Cluster):
     def tls_address(self, name):
         return "tls://" + self.at[name]
 
+    def credentials(self):
+        """The file of a client on another host."""
+        path = self.path("client.cred")
+        if not os.path.exists(path):
+            self.run("client", "enroll", "--token", self.token("bench", "client"), "--credentials", path)
+        return path
+
+    def lock_command(self, lock, names):
+        """A remote client of these members. It prints a line when it has the lock, and ends when it loses it."""
+        return [self.program, "--credentials", self.credentials(), "--socket", ",".join(map(self.tls_address, names)),
+                "lock", lock, "--", "sh", "-c", "echo; exec cat"]
+
+
+class OtherBlixard(Blixard):
+    """The same of the build that -c names."""
+    title = "other"
+
 
 class PlainBlixard(Blixard):
     """The same without encryption."""
@@ -233,15 +275,15 @@ class Etcd(Cluster):
     title = "etcd"
     load_flags = ("--etcd",)
 
-    def __init__(self, where, network=None):
-        super().__init__(where, network)
+    def __init__(self, where, network=None, disks=None):
+        super().__init__(where, network, disks)
         self.ports = {name: (free_port(), free_port()) for name in self.names}
 
     def command(self, name):
         client, peer = (f"http://{self.hosts[name]}:{port}" for port in self.ports[name])
         members = ",".join(f"{other}=http://{self.hosts[other]}:{port}"
                            for other, (_, port) in self.ports.items())
-        return [ETCD, "--name", name, "--data-dir", self.path(name), "--logger", "zap",
+        return [ETCD, "--name", name, "--data-dir", self.data(name), "--logger", "zap",
                 "--log-level", "error", "--quota-backend-bytes", str(8 << 30),
                 "--listen-client-urls", client, "--advertise-client-urls", client,
                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
@@ -276,3 +318,10 @@ class Etcd(Cluster):
 
     def address(self, name):
         return f"{self.hosts[name]}:{self.ports[name][0]}"
+
+    def lock_command(self, lock, names):
+        return [ETCD + "ctl", "--endpoints", ",".join(map(self.address, names)), "lock", lock]
+
+    def drop_history(self):
+        status = until(lambda: self.ask(self.leader(), "maintenance/status", {}), "the status of etcd")
+        self.ask(self.leader(), "kv/compaction", {"revision": status["header"]["revision"]})

@@ -1,15 +1,35 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the sections share: the options of the run, its programs, and the comparison with etcd."""
+"""What the sections share: the options of the run, its programs, and the comparison with other stores."""
 import contextlib
 import json
 import os
 import subprocess
 import time
 
-from cluster import ETCD, Blixard, Cluster, Etcd, Fault
+import zookeeper
+from cluster import ETCD, Blixard, Cluster, Etcd, Fault, OtherBlixard
 
 ETCD_KEYS_MAX = 100000  # it takes minutes to fill etcd with more
 WARM_MS = 500
+
+
+def chosen(variable: str, names: list[str]) -> list[str]:
+    wanted = os.environ.get(variable, ";".join(names)).split(";")
+    if unknown := set(wanted) - set(names):
+        raise Fault(f"{variable} has {';'.join(unknown)}; it may have {';'.join(names)}")
+    return wanted
+
+
+@contextlib.contextmanager
+def busy_processes(count, seconds):
+    """They only use the CPU. If the bench is killed, they end a minute after these seconds."""
+    with contextlib.ExitStack() as stack:
+        for _ in range(count):
+            # In a session of its own, the scheduler gives it as much as a whole service.
+            burner = stack.enter_context(subprocess.Popen(
+                ["timeout", str(seconds + 60), "sh", "-c", "while :; do :; done"], start_new_session=True))
+            stack.callback(burner.terminate)
+        yield
 
 
 class Bench:
@@ -17,24 +37,27 @@ class Bench:
         self.where, self.build, self.report = options.dir, build, report
         self.ms, self.keys = options.time, options.keys
         self.services, self.members = options.services, options.members
-        self.busy = options.busy
+        self.busy, self.load_s = options.busy, options.load
+        self.other_build = options.other_build
         self.section = None
         self.round = 0
-        self.etcd_absence = self.why_no_etcd()
+        self.absences = {"etcd": self.why_absent(ETCD is not None, "--etcd"),
+                         "ZooKeeper": self.why_absent(zookeeper.is_installed(), "--zookeeper")}
 
-    def why_no_etcd(self):
-        if ETCD is None:
-            return 'there is no etcd: run "scripts/deps bench"'
-        done = subprocess.run([self.bin("bench-load"), "--etcd"], capture_output=True, text=True,
+    def why_absent(self, is_installed, flag):
+        """None if this peer can be measured."""
+        if not is_installed:
+            return 'it is not installed: run "scripts/deps stores"'
+        done = subprocess.run([self.bin("bench-load"), flag], capture_output=True, text=True,
                               check=False)
-        return done.stderr.strip() if "libnghttp2" in done.stderr else None
+        return None if done.stderr.startswith("usage") else done.stderr.splitlines()[0]
 
-    def bin(self, name):
-        return os.path.join(self.build, "bench", name)
+    def bin(self, name, build=None):
+        return os.path.join(build or self.build, "bench", name)
 
-    def program(self, name, *words):
+    def program(self, name, *words, build=None):
         """Runs a program of the bench, and returns the objects that it printed."""
-        done = subprocess.run([self.bin(name), *map(str, words)], stdout=subprocess.PIPE,
+        done = subprocess.run([self.bin(name, build), *map(str, words)], stdout=subprocess.PIPE,
                               stderr=subprocess.PIPE, text=True, check=False)
         if done.returncode != 0:
             raise Fault(f"{name} {' '.join(map(str, words))}: {done.stderr.strip()}")
@@ -47,21 +70,42 @@ class Bench:
         self.report.add(self.section, what, unit, value, peer, curve, bar)
 
     def add_each(self, what, unit, values, curve=None):
-        """values: by title of a cluster, this project's and perhaps that of a peer."""
-        peer = next(((title, value) for title, value in values.items() if title != "blixard"), None)
-        self.add(what, unit, values["blixard"], peer, curve)
+        """values: by title of a cluster, this project's and those of its peers. Each peer gets a row."""
+        for peer in sorted(item for item in values.items() if item[0] != "blixard") or [None]:
+            self.add(what, unit, values["blixard"], peer, curve)
 
     def cluster(self, *options, network=None):
         return Blixard(self.path("blixard"), self.build, options, network)
 
+    def stores(self, peers=("etcd", "ZooKeeper")):
+        """The titles of this project, and of those peers that can be had. The build of -c replaces the peers."""
+        if self.other_build:
+            return ["blixard", "other"]
+        return ["blixard", *(title for title in peers if self.absences[title] is None)]
+
+    def store(self, title, network=None, disks=None):
+        where = self.path(title)
+        if title == "etcd":
+            return Etcd(where, network, disks)
+        if title == "ZooKeeper":
+            return zookeeper.ZooKeeper(where, self.build, network, disks)
+        if title == "other":
+            return OtherBlixard(where, self.other_build, (), network, disks)
+        return Blixard(where, self.build, (), network, disks)
+
     @contextlib.contextmanager
-    def clusters(self, network=None, etcd=True):
-        """A cluster of this project and, if it can be had, one of etcd."""
+    def clusters(self, network=None, etcd=True, with_zookeeper=False):
+        """A cluster of this project, and one of each peer."""
         with contextlib.ExitStack() as stack:
-            found = [stack.enter_context(self.cluster(network=network))]
-            if etcd and self.etcd_absence is None:
-                found.append(stack.enter_context(Etcd(self.path("etcd"), network)))
-            yield found
+            yield [stack.enter_context(self.store(title, network))
+                   for title in self.stores(["etcd"] * etcd + ["ZooKeeper"] * with_zookeeper)]
+
+    def prepare(self, cluster):
+        """Writes the keys of a load, and lets a JVM compile its code for puts and reads at each member."""
+        cluster.wait_serving()
+        self.load(cluster, fill=True)
+        if cluster.warm_s:  # a trial with loads of less than a second warms up less
+            self.load(cluster, list(cluster.names), writers=256, reads=30, ms=min(self.ms, 1000) * cluster.warm_s)
 
     def load_words(self, cluster, at, options):
         """The arguments of bench-load. Names of options have "_" for "-"; True is a flag. The
@@ -79,9 +123,11 @@ class Bench:
         at = at or cluster.leader()
         names = [at] if isinstance(at, str) else at
         cpu_us, written_mb = cluster.cpu_us(), cluster.written_mb()
-        figures, = self.program("bench-load", *self.load_words(cluster, names, options))
-        figures["cpu_us"] = (cluster.cpu_us() - cpu_us) / figures["done_all"]
-        figures["written_mb"] = (cluster.written_mb() - written_mb) / figures["done_all"]
+        figures, = self.program("bench-load", *self.load_words(cluster, names, options),
+                                build=cluster.client_build)
+        done = max(figures["done_all"], 1)
+        figures["cpu_us"] = (cluster.cpu_us() - cpu_us) / done
+        figures["written_mb"] = (cluster.written_mb() - written_mb) / done
         return figures
 
     @contextlib.contextmanager
@@ -108,6 +154,7 @@ class Bench:
         """Runs the same load at each cluster in turn and adds a row for each field, given as
         (name, unit). The order changes from round to round. at: a method of Cluster."""
         figures = {}
+        clusters = [cluster for cluster in clusters if options.get("size", 0) <= cluster.value_max]
         for cluster in clusters if self.round % 2 else reversed(clusters):
             figures[cluster.title] = self.load(cluster, at(cluster), **options)
         for name, unit in fields:

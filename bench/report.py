@@ -56,10 +56,10 @@ class Report:
         self.rows = {}
 
     def add(self, section, what, unit, value, peer=None, curve=None, bar=None):
-        """Adds a round's value. peer: the name of what it is compared with, and its value.
-        curve: the title of a picture, the name of its x axis, and x. bar: the title of a picture
-        and the name of a bar."""
-        row = self.rows.setdefault((section, what, unit), Row(section, what, unit))
+        """Adds a round's value. peer: the name of what it is compared with, and its value;
+        each peer has a row of its own. curve: the title of a picture, the name of its x axis, and x.
+        bar: the title of a picture and the name of a bar."""
+        row = self.rows.setdefault((section, what, unit, peer and peer[0]), Row(section, what, unit))
         row.values.append(value)
         row.curve, row.bar = curve, bar
         if peer is not None:
@@ -91,7 +91,9 @@ class Report:
                 continue
             title, axis, x = row.curve
             lines = found.setdefault(title, (axis, row.unit, {}))[2]
-            lines.setdefault("blixard", []).append((x, statistics.median(row.values)))
+            point = (x, statistics.median(row.values))
+            if point not in lines.setdefault("blixard", []):  # the row of each peer has it
+                lines["blixard"].append(point)
             if row.peer_values:
                 lines.setdefault(row.peer, []).append((x, row.peer_median()))
         return found

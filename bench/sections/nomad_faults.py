@@ -4,7 +4,6 @@
 import concurrent.futures
 import contextlib
 import itertools
-import os
 import sys
 import threading
 import time
@@ -13,7 +12,7 @@ from typing import NamedTuple, Optional
 
 from cluster import Fault
 from contest import soon
-from measure import Bench
+from measure import Bench, chosen
 from orchestrators import SINGLE_PORT, App, BlixardSite, Endpoint, NomadSite, Site, can_run, host_of, http_get, site
 from orchestrators import timed as time_action
 from witness import HOSTS
@@ -192,13 +191,6 @@ def power(hosts: Site, _: int) -> Iterator[Figure]:
 
 
 EVENTS: tuple[Event, ...] = (rollout, kill, daemon, drain, partition, power)
-
-
-def chosen(variable: str, names: list[str]) -> list[str]:
-    wanted = os.environ.get(variable, ";".join(names)).split(";")
-    if unknown := set(wanted) - set(names):
-        raise Fault(f"{variable} has {';'.join(unknown)}; it may have {';'.join(names)}")
-    return wanted
 
 
 def suffer(bench: Bench, title: str, pending: list[Event]) -> Iterator[Figure]:

@@ -15,8 +15,12 @@ OTHERS = {  # what bench-members measures without a peer: the field, and its uni
 }
 
 
+def put_name(put):
+    return f"put 256 B at the {put['at']}, {many(put['writers'], 'writer')}"
+
+
 def add_puts(bench, put, libraft):
-    name = f"put 256 B at the {put['at']}, {many(put['writers'], 'writer')}"
+    name = put_name(put)
     peer = next(line for line in libraft if line.get("writers") == put["writers"])
     curve = ("puts in process by writers", "writers", put["writers"])
     bench.add(name, "per s", put["per_s"], ("libraft", peer["per_s"]),
@@ -29,7 +33,36 @@ def add_puts(bench, put, libraft):
                   ("libraft", peer["leader_cpu_ms_per_10k"] / 10))
 
 
+def figures(bench, line):
+    """The rows of a line of bench-members, each as what, unit and value."""
+    if line["what"] == "put":
+        name = put_name(line)
+        return [(name, "per s", line["per_s"]), (name, "us p50", line["p50_us"]),
+                (name, "us CPU each, all members", line["cpu_ms_per_10k_all"] / 10)]
+    field, unit = OTHERS[line["what"]]
+    many = f", {line['writers']} at once at the {line['at']}" if unit == "per s" else ""
+    many += f", {bench.keys:,} keys" if line["what"].startswith("get") else ""
+    return [(line["what"] + many, unit, line[field])]
+
+
+def beside_other_build(bench):
+    builds = [("blixard", bench.build), ("other", bench.other_build)]
+    rows = {}
+    for title, build in builds if bench.round % 2 else reversed(builds):
+        where = bench.path(title)
+        os.mkdir(where)
+        for line in bench.program("bench-members", where, bench.ms, bench.keys, build=build):
+            for what, unit, value in figures(bench, line):
+                rows.setdefault((what, unit), {})[title] = value
+    for (what, unit), values in rows.items():
+        if "blixard" in values:
+            bench.add_each(what, unit, values)
+
+
 def run(bench):
+    if bench.other_build:
+        beside_other_build(bench)
+        return
     where = bench.path("data")
     os.mkdir(where)
     programs = [("bench-baseline", where, bench.ms), ("bench-members", where, bench.ms, bench.keys)]
@@ -41,7 +74,4 @@ def run(bench):
         if line["what"] == "put":
             add_puts(bench, line, libraft)
         else:
-            field, unit = OTHERS[line["what"]]
-            many = f", {line['writers']} at once at the {line['at']}" if unit == "per s" else ""
-            many += f", {bench.keys:,} keys" if line["what"].startswith("get") else ""
-            bench.add(line["what"] + many, unit, line[field])
+            bench.add(*figures(bench, line)[0])

@@ -4,12 +4,11 @@
 import contextlib
 import os
 import statistics
-import subprocess
 import sys
 import time
 
 from contest import can_run, contest
-from measure import Bench
+from measure import Bench, busy_processes
 
 
 def cpu_ticks() -> tuple[int, int]:
@@ -24,11 +23,7 @@ def run(bench: Bench) -> None:
         return
     with contest("blixard", bench.build, "blixard exclusive") as hosts, contextlib.ExitStack() as stack:
         hosts.owner()
-        for _ in range(bench.busy):
-            # In a session of its own, the scheduler gives it as much as a whole service.
-            burner = stack.enter_context(subprocess.Popen(
-                ["timeout", str(bench.ms // 1000 + 60), "sh", "-c", "while :; do :; done"], start_new_session=True))
-            stack.callback(burner.terminate)
+        stack.enter_context(busy_processes(bench.busy, bench.ms // 1000))
         witness, began, (idle, total) = hosts.witness, time.monotonic(), cpu_ticks()
         first = len(witness.samples) - 1
         seen, loads = first + 1, []

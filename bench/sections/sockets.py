@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""puts and reads by socket at three members, beside etcd if it is installed"""
+"""puts and reads by socket at three members, beside etcd and ZooKeeper if they are installed"""
 import os
 import subprocess
 import time
@@ -28,9 +28,11 @@ def disk_mb_per_s(bench):
 
 
 def run(bench):
-    with bench.clusters() as clusters:
+    with bench.clusters(with_zookeeper=True) as clusters:
         for cluster in clusters:
-            bench.load(cluster, fill=True, keys=10000, writers=64)
+            if cluster.title == "other":  # its library for clients is a part of what is compared
+                cluster.client_build = bench.other_build
+            bench.prepare(cluster)
         for writers in (1, 64, 512):
             bench.compare(clusters, f"put 256 B, {many(writers, 'writer')}", [SPEED, MEDIAN, CPU],
                           ("puts by writers", "writers", writers), writers=writers)

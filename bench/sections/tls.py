@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """what encryption costs: between members, and between a client and its member"""
-import os
-
 from cluster import PlainBlixard
 
 LOADS = {
@@ -14,9 +12,7 @@ LOADS = {
 
 def of_a_client(bench, cluster):
     """The same load by socket and over TLS."""
-    credentials = os.path.join(cluster.where, "client.cred")
-    cluster.run("client", "enroll", "--token", cluster.token("bench", "client"), "--credentials",
-                credentials)
+    credentials = cluster.credentials()
     for what, options in LOADS.items():
         socket = bench.load(cluster, **options)
         tls = bench.load(cluster, credentials=credentials, **options)

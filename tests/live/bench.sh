@@ -31,6 +31,12 @@ python3 -c 'import sys, xml.dom.minidom; xml.dom.minidom.parse(sys.argv[1])' \
 [ -z "$(ls "$dir/data")" ] || fail "it left $(ls "$dir/data")"
 echo "ok $(tail -n 1 "$dir/out")"
 
+echo "-- another build takes the place of the peers"
+measure -c "$BLX_BENCH_BUILD" process sockets || fail "bench/run: $(cat "$dir/err")"
+jq -se 'map(select(.what | startswith("put 256 B"))) | (map(.section) | unique) == ["process", "sockets"]
+	and all(.peer == "other" and .ratio > 0)' "$dir/results/figures.jsonl" >/dev/null ||
+	fail "ratios to the other build are missing: $(cat "$dir/out")"
+
 echo "-- services start and fail over, and dqlite is compared if it was built"
 measure -s 40 -m 4 services dqlite || fail "bench/run: $(cat "$dir/err")"
 figure services "40 services, 4 members: a host is killed"

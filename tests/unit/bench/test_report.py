@@ -62,6 +62,18 @@ class ReportTest(unittest.TestCase):
         self.assertEqual(len(picture.getElementsByTagName("polyline")), 2)
         self.assertEqual(len(picture.getElementsByTagName("circle")), 6)
 
+    def test_each_peer_has_a_row_and_a_line_of_its_own(self):
+        for x in (1, 64):
+            self.add(100, 10, x)
+            self.report.add("s", f"puts, {x}", "per s", 100, ("ZooKeeper", 50), ("Puts by x", "x", x))
+
+        texts = self.written()
+
+        rows = [json.loads(line) for line in texts["figures.jsonl"].splitlines()]
+        self.assertEqual([(row["peer"], row["ratio"]) for row in rows], [("etcd", 10), ("ZooKeeper", 2)] * 2)
+        picture = xml.dom.minidom.parseString(texts["puts-by-x.svg"])
+        self.assertEqual(len(picture.getElementsByTagName("circle")), 6)
+
     def test_bars_are_a_picture_with_the_longest_first(self):
         for name, length in (("short", 2), ("long", 8)):
             self.report.add("s", f"the {name} one", "ms", length, bar=("All of them", name))
