@@ -4,7 +4,7 @@ import itertools
 import json
 import pathlib
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple
 
 Row = dict[str, Any]  # a line of figures.jsonl
@@ -16,7 +16,7 @@ class Section(NamedTuple):
     command: str
     method: str
     shown: str = ""  # a pattern of "WHAT; UNIT". Other rows are only in figures.jsonl, unless the peer wins them.
-    peer: str = ""  # an optional program, without which the section is not published
+    peers: tuple[str, ...] = ()  # optional programs, without which the section is not published
     plot: str = ""
     head: tuple[str, ...] = ()  # for a script other than bench/run: the columns of its table,
     line: str = ""  # and the pattern of a line of its output, with a group for each column
@@ -36,19 +36,33 @@ SECTIONS = {
         "Clients in another process", "bench/run -r 5 -t 1000 sockets",
         "One program sends the same load to three members of each store: to libblixard through a "
         "unix socket, and to etcd by gRPC on loopback.",
-        "; per s|1 writer; us p50|64 writers; us CPU", "etcd", "puts-by-writers"),
+        "; per s|1 writer; us p50|64 writers; us CPU", ("etcd", "ZooKeeper"), "puts-by-writers"),
     "failover": Section(
         "Loss of the leader", "bench/run -r 1 -t 2000 failover",
         "A client sends a put to the followers every 5 ms, or every 1 ms during a transfer. Each "
         "figure is the longest gap between two answers, as the median of three or more attempts. Both "
-        "stores have an election timeout of 1 s.", peer="etcd"),
+        "stores have an election timeout of 1 s.", peers=("etcd",)),
+    "gray": Section(
+        "Parts that half work", "bench/run -r 1 -t 3000 gray",
+        "Each store has three members and its default settings.\n\n"
+        "- **A disk hangs.** `fsfreeze` stops the leader's own file system, while a client sends a put to the "
+        "followers every 5 ms. The figure is the longest gap between two answers, as the median and the range of three "
+        "attempts. 8,000 ms means that no put was answered.\n"
+        "- **A member is slow.** Each sync of its disk takes 200 ms. 64 writers at the other two members count from "
+        "10 s on. The usual rate is the higher of the rates before and after, on the same disks: ext4 without a "
+        "journal, on a loop device over FUSE. Memory is the peak resident size.\n"
+        "- **A member is silent.** Its link drops all packets for 30 s. Twelve clients know all members, and each "
+        "holds a lock with a time to live of 10 s: `blixard lock`, `etcdctl lock`, and an ephemeral node of "
+        "ZooKeeper's client for C. A client of etcd connects to all members, and renews its lease at one.\n"
+        "- **Full load** is 512 writers at all members, beside a busy process for each CPU.",
+        "^(?!a sync)", ("etcd", "ZooKeeper")),
     "keys": Section(
         "Size of the store", "bench/run -r 3 -t 1000 -k 100000 keys",
         "Each value has 256 bytes. Memory is the resident size of the largest member. A restart ends when "
         "each member answers a linearizable read.",
-        "100,000 keys: (memory of|restart|put 256|new member)", "etcd"),
+        "100,000 keys: (memory of|restart|put 256|new member)", ("etcd",)),
     "idle": Section(
-        "Idle members", "bench/run -r 3 idle", "The cluster has a leader and gets no requests.", peer="etcd"),
+        "Idle members", "bench/run -r 3 idle", "The cluster has a leader and gets no requests.", peers=("etcd",)),
     "dqlite": Section(
         "Beside dqlite", "bench/run -r 3 -t 1000 dqlite",
         "Three voters of each store get the same load, and answer a put when a majority has synced it. "
@@ -56,7 +70,7 @@ SECTIONS = {
         "loopback without encryption. It takes one write transaction at a time, so the writers of each "
         'store share one connection. In the "batched" rows, the client of dqlite commits all waiting '
         "puts in one transaction. libblixard batches by itself in all rows. The reads of neither store "
-        "ask a quorum.", "; per s", "dqlite"),
+        "ask a quorum.", "; per s", ("dqlite",)),
     "process": Section(
         "Calls inside a member", "bench/run -r 5 -t 1000 process",
         "The writers run in the process of one of three members. The comparison is bare libraft "
@@ -123,7 +137,7 @@ SECTIONS = {
         "the same small web server, with an HTTP check every 5 s. In libblixard each process is an exclusive service, "
         "and in Nomad all are one job. Nomad keeps no logs of 300 processes, which halves its memory.\n\n"
         "CPU time and memory are those of the whole hosts, and the CPU time of a command includes its own. Nomad is "
-        "conda-forge's position-independent build, so HashiCorp's own may need less memory.", peer="Nomad"),
+        "conda-forge's position-independent build, so HashiCorp's own may need less memory.", peers=("Nomad",)),
     "nomad_faults": Section(
         "Changes and faults beside Nomad", "bench/run -r 1 nomad_faults",
         "The hosts are those [above](#beside-nomad), and all four sites run at once, but for their rollouts. A client "
@@ -155,8 +169,12 @@ SECTIONS = {
         "rows. In a partition, the client on the isolated host keeps writing until the host lease expires.",
         head=("event", "outage", "first row on another host after"), line=r"(.*?) +([\d.]+ s) +([\d.]+ s)"),
 }
-PEERS = {"etcd": "etcd", "dqlite": "dqlite", "Nomad": "Nomad",
+PEERS = {"etcd": "etcd", "ZooKeeper": "ZooKeeper", "dqlite": "dqlite", "Nomad": "Nomad",
          "libraft": "bare libraft", "a plain table": "a table of SQLite"}
+# What precedes the table of a peer.
+NOTES = {"ZooKeeper": "ZooKeeper gets the same load through its own client for C, after 30 s to warm up. It has "
+                      "no linearizable read: those rows send `sync` before each read, which asks the leader but no "
+                      "quorum. Its plain reads are compared with local reads. It refuses a value of 1 MiB."}
 UNITS = {"us p50": "µs, median", "ms p50": "ms, median", "ms max": "ms, longest",
          "us CPU each, all members": "µs of CPU per put, all members",
          "MB written each, all members": "MB written per put, all members"}
@@ -191,6 +209,12 @@ def read_rows(folder: pathlib.Path) -> list[Row]:
     lines = (folder / "figures.jsonl").read_text(encoding="utf-8").splitlines()
     return [json.loads(line, parse_float=lambda text: float(f"{float(text):.5g}"))
             for line in lines]
+
+
+def has_peers(section: Section, rows: list[Row]) -> bool:
+    """Whether each peer has a figure, beside one of libblixard or as a contestant."""
+    return all(any(row["peer"] == peer or row["what"].startswith(f"{peer}: ") for row in rows)
+               for peer in section.peers)
 
 
 def read_runs(folder: pathlib.Path) -> dict[str, Run]:
@@ -241,7 +265,7 @@ def table(head: list[str], rows: list[list[str]]) -> str:
 
 
 def is_shown(section: Section, row: Row) -> bool:
-    is_lost = row["peer"] == section.peer and is_worse(row)
+    is_lost = row["peer"] in section.peers and is_worse(row)
     return is_lost or re.search(section.shown, f"{row['what']}; {row['unit']}") is not None
 
 
@@ -266,11 +290,13 @@ def provenance(runs: dict[str, Run], run: Run) -> str:
 
 
 def figures(section: Section, rows: list[Row]) -> Iterator[str]:
-    compared = [row for row in rows if is_compared(row)]
-    if compared:
-        yield table(["figure", "unit", "libblixard", PEERS[compared[0]["peer"]], "libblixard is"],
-                    [[row["what"], unit(row), number(row["median"]), number(row["peer_median"]),
-                      verdict(row)] for row in compared])
+    for peer, title in PEERS.items():
+        if compared := [row for row in rows if is_compared(row) and row["peer"] == peer]:
+            if peer in NOTES:
+                yield NOTES[peer]
+            yield table(["figure", "unit", "libblixard", title, "libblixard is"],
+                        [[row["what"], unit(row), number(row["median"]), number(row["peer_median"]),
+                          verdict(row)] for row in compared])
     if related := [row for row in rows if row["ratio"] and not is_compared(row)]:
         yield table(["figure", "unit", "libblixard", "compared with", "ratio"],
                     [[row["what"], unit(row), number(row["median"]),
@@ -282,7 +308,7 @@ def figures(section: Section, rows: list[Row]) -> Iterator[str]:
         yield f"![{section.plot.replace('-', ' ')}](pictures/bench-{section.plot}.svg)"
 
 
-def contest(rows: list[Row]) -> Iterator[str]:
+def contest(rows: list[Row], written: Callable[[float], str] = "{:.1f}".format) -> Iterator[str]:
     """The rows are named "CONTESTANT: FIGURE". Each contestant gets a column."""
     marks = {"two addresses": " **A**", "two processes": " **P**"}
     events = {row["what"].split(": ")[1] for row in rows if row["unit"] in marks}
@@ -292,7 +318,7 @@ def contest(rows: list[Row]) -> Iterator[str]:
         if row["unit"] in marks:
             lines[f"{what} (s)"][title] += marks[row["unit"]] * any(row["rounds"])
             continue
-        low, median, high = (f"{value:.1f}" for value in (min(row["rounds"]), row["median"], max(row["rounds"])))
+        low, median, high = map(written, (min(row["rounds"]), row["median"], max(row["rounds"])))
         cell = median if low == high else f"{median} ({low} to {high})"
         if what in events and len(row["rounds"]) < 3:
             cell += f", of {len(row['rounds'])}"
@@ -303,10 +329,10 @@ def contest(rows: list[Row]) -> Iterator[str]:
                  for what, cells in sorted(lines.items(), key=lambda line: line[0][:-4] not in events)])
 
 
-def headline(line: Headline, rows: list[Row]) -> list[str]:
+def headline(line: Headline, peer: str, rows: list[Row]) -> list[str]:
     def last(what: str) -> Row:
         return [row for row in rows if (row["section"], row["unit"]) == (line.section, line.unit)
-                and re.fullmatch(what, row["what"])][-1]
+                and row["peer"] in (peer, None) and re.fullmatch(what, row["what"])][-1]
 
     if line.contestants:
         return [line.label, *(f"{last(f'{name}: {line.what}')['median']:.1f}" for name in line.contestants)]
@@ -323,7 +349,7 @@ def headlines(runs: dict[str, Run], rows: list[Row]) -> Iterator[str]:
     for (peer, title), lines in measured.items():
         if lines:
             yield table([title, "libblixard", f"{peer} {condition(peer.lower(), lines)}"],
-                        [headline(line, rows) for line in lines])
+                        [headline(line, peer, rows) for line in lines])
     yield f"All hosts share one machine with {condition('hardware', itertools.chain(*measured.values()))} CPUs."
 
 
@@ -339,6 +365,8 @@ def documents(root: pathlib.Path) -> dict[pathlib.Path, str]:
         shown = [row for row in rows if row["section"] == name and is_shown(section, row)]
         if section.head:
             parts.append(table(list(section.head), runs[name]["table"]))
+        elif name == "gray":
+            parts += contest(shown, number)
         else:
             parts += contest(shown) if name in ("peers", "nomad_faults") else figures(section, shown)
 

@@ -17,9 +17,12 @@ foreach name : ['kill', 'partition', 'rotate', 'rules']
     env: live_env, depends: blixard_exe, suite: 'live', is_parallel: false, timeout: 180)
 endforeach
 if with_bench
-  test('live-bench', find_program('bench.sh'), suite: ['live', 'all'], is_parallel: false, timeout: 400,
+  test('live-bench', find_program('bench.sh'), suite: ['live', 'all'], is_parallel: false, timeout: 900,
     env: {'BLIXARD': blixard_exe.full_path(), 'BLX_BENCH_BUILD': meson.project_build_root()},
     depends: blixard_exe)
+  test('live-bench_gray', find_program('bench_gray.sh'), suite: ['live', 'all'], is_parallel: false, timeout: 600,
+    env: {'BLIXARD': blixard_exe.full_path(), 'BLX_BENCH_BUILD': meson.project_build_root()},
+    depends: [blixard_exe, bench_load, bench_disk])
   test('live-bench_harmless', find_program('bench_harmless.sh'), suite: 'live', env: {'BLIXARD': 'none'})
 endif
 live_link = executable('link', files('rig/link.c'))

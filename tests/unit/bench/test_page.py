@@ -44,5 +44,19 @@ class PageTest(unittest.TestCase):
         table, = page.figures(page.SECTIONS["sharding"], [row])
         self.assertIn("| puts | per s | 50 | one group: 200 | 0.25 |", table)
 
+    def test_each_peer_has_a_table_and_only_its_own_headline(self) -> None:
+        rows = [{"section": "sockets", "what": "puts", "unit": "per s", "median": 100, "peer": peer,
+                 "peer_median": rate, "ratio": 100 / rate} for peer, rate in (("etcd", 10), ("ZooKeeper", 50))]
+        etcd, _, zookeeper, _ = page.figures(page.SECTIONS["sockets"], rows)
+        self.assertRegex(etcd, r"(?s)\| etcd \|.*\| 10 \| 10.0 times better \|$")
+        self.assertRegex(zookeeper, r"(?s)\| ZooKeeper \|.*\| 50 \| 2.0 times better \|$")
+        self.assertEqual(page.headline(page.Headline("puts", "sockets", "puts", "per s"), "etcd", rows),
+                         ["puts", "100", "10"])
+
+    def test_a_section_lacks_its_peers_if_one_has_no_figure(self) -> None:
+        rows = [{"what": f"{title}: puts", "peer": None} for title in ("blixard", "etcd", "ZooKeeper")]
+        self.assertTrue(page.has_peers(page.SECTIONS["gray"], rows))
+        self.assertFalse(page.has_peers(page.SECTIONS["gray"], rows[:2]))
+
 
 unittest.main()
