@@ -74,16 +74,26 @@ void blx__addresses_finish(struct blx__addresses *addresses)
 	blx__buf_finish(&addresses->texts);
 }
 
+const char *blx__addresses_text(const struct blx__addresses *addresses, size_t at)
+{
+	PRE(at < addresses->texts.len);
+
+	return (const char *)addresses->texts.data + at;
+}
+
+size_t blx__addresses_after(const struct blx__addresses *addresses, size_t at)
+{
+	return at + strlen(blx__addresses_text(addresses, at)) + 1;
+}
+
 const char *blx__addresses_current(const struct blx__addresses *addresses)
 {
-	PRE(addresses->at < addresses->texts.len);
-
-	return (const char *)addresses->texts.data + addresses->at;
+	return blx__addresses_text(addresses, addresses->at);
 }
 
 void blx__addresses_next(struct blx__addresses *addresses)
 {
-	size_t next = addresses->at + strlen(blx__addresses_current(addresses)) + 1;
+	size_t next = blx__addresses_after(addresses, addresses->at);
 
 	addresses->at = next < addresses->texts.len ? next : 0;
 }

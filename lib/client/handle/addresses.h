@@ -34,4 +34,8 @@ int blx__addresses_know(struct blx__addresses *addresses, const struct blx__host
 const char *blx__addresses_current(const struct blx__addresses *addresses);
 void blx__addresses_next(struct blx__addresses *addresses);
 
+/* These take the position at which an address begins. texts.len is after the last one. */
+const char *blx__addresses_text(const struct blx__addresses *addresses, size_t at);
+size_t blx__addresses_after(const struct blx__addresses *addresses, size_t at);
+
 #endif

@@ -116,7 +116,7 @@ static void on_close_post(struct blx__post *post)
 	blx__desk_close(&remote->desk); /* ends what callbacks have submitted meanwhile */
 	blx__timer_stop(remote->env, &remote->redial);
 	blx__secure_stop(&remote->secure);
-	blx__near_stop(remote);
+	blx__remote_probe_stop(remote);
 	if (remote->conn != NULL) {
 		blx__conn_close(remote->conn);
 	}
@@ -249,22 +249,13 @@ static void on_members(const json_t *members, void *data)
 	blx__near_learn(data, members);
 }
 
-static void on_lost(void *data)
-{
-	struct remote *remote = data;
-
-	if (remote->conn != NULL && remote->addresses.count > 1) {
-		blx__remote_drop(remote);
-	}
-}
-
 static void on_idle(void *data)
 {
 	blx__remote_stop_if_done(data);
 }
 
 static const struct blx__secure_cbs secure_cbs = {
-	.on_hosts = on_hosts, .on_members = on_members, .on_lost = on_lost, .on_idle = on_idle};
+	.on_hosts = on_hosts, .on_members = on_members, .on_idle = on_idle};
 
 /* Spreads the clients over the members. All handles of one client start with the same member, so
  * that a new handle finds what an earlier one has written. */
@@ -377,6 +368,7 @@ static int remote_create(const char *address, const blx_client_opts *opts,
 	blx__post_init(&remote->close_post, on_close_post, remote);
 	blx__post_init(&remote->move_post, on_move_post, remote);
 	blx__timer_init(&remote->redial, blx__remote_dial, remote);
+	blx__remote_probe_init(remote);
 	blx__desk_open(&remote->desk);
 	*ret_remote = remote;
 	return 0;

@@ -112,6 +112,7 @@ void blx__remote_send_waiting(struct remote *remote)
 	blx__list_foreach_safe (link, tmp, &remote->desk.waiting) {
 		send_one(remote, request_of(link));
 	}
+	blx__remote_probe_start(remote);
 }
 
 bool blx__remote_may_repeat(const struct blx__request *request)
@@ -199,7 +200,6 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *hello, void
 	if (remote->secure.tls != NULL) {
 		blx__secure_ask(&remote->secure);
 	}
-	blx__near_look(remote);
 	blx__remote_send_waiting(remote);
 }
 
@@ -255,6 +255,9 @@ static void on_frame(struct blx__conn *conn, const struct blx__frame *frame, voi
 
 	if (frame->kind == BLX__KIND_SEEN) {
 		take_seen(remote, frame);
+	}
+	if (frame->kind == BLX__KIND_REPLY && frame->id == remote->probe.call && frame->id != 0) {
+		blx__remote_probe_on_reply(remote, frame);
 	}
 	if (is_part && call == NULL) {
 		tell_unwanted(remote, frame->id);
@@ -348,7 +351,7 @@ static void sent_take_back(struct remote *remote)
 void blx__remote_stop_if_done(struct remote *remote)
 {
 	if (remote->closing && remote->conn == NULL && blx__secure_idle(&remote->secure) &&
-		blx__near_idle(remote)) {
+		remote->search.conn == NULL) {
 		if (remote->loop != NULL) {
 			remote->loop->stop(remote->loop);
 		} else {
@@ -415,7 +418,8 @@ static void go_on(struct remote *remote)
 {
 	uint64_t pause_ms = 0;
 
-	blx__near_next(remote);
+	blx__remote_search_choose(remote);
+	blx__remote_probe_stop(remote);
 	if (++remote->failed >= remote->addresses.count) {
 		pause_ms = round_end(remote);
 	}

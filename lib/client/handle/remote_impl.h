@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A remote handle, shared by remote.c, remote_conn.c, remote_reply.c and near.c. */
+/* A remote handle, shared by the files remote*.c and near.c. */
 #ifndef BLX_CLIENT_REMOTE_IMPL_H
 #define BLX_CLIENT_REMOTE_IMPL_H
 
@@ -8,6 +8,8 @@
 #include "client/handle/near.h"
 #include "client/handle/opening.h"
 #include "client/handle/remote.h"
+#include "client/handle/remote_probe.h"
+#include "client/handle/remote_search.h"
 #include "client/handle/role_check.h"
 #include "client/handle/secure.h"
 #include "core/os/env.h"
@@ -34,6 +36,8 @@ struct remote {
 	bool only_given;           /* the addresses are those of the caller */
 	struct blx__secure secure; /* zeroed: the members are of this host */
 	struct blx__near *near;    /* owned; NULL: all members are equally near */
+	struct blx__remote_probe probe;
+	struct blx__remote_search search;
 	unsigned failed; /* addresses that failed since the last connection, or the last pause */
 	struct blx__conn *conn; /* NULL: not connected and not dialing */
 	bool open;
@@ -48,7 +52,8 @@ struct remote {
 	uint32_t backoff_ms;
 	struct blx__timer redial;
 	uint64_t bound_ns; /* when a request last ended whose next step needs this connection */
-	uint64_t left_ns;  /* when it last left a member because of a refusal; 0: never */
+	uint64_t left_ns;  /* when it last left a member that did not serve it; 0: never */
+	unsigned hops;     /* such moves, since the last pause between two */
 	bool was_session_refused;  /* of the last write */
 	uint64_t call_id;          /* of the last call */
 	struct blx__table calls;   /* requests in "forwarded", by the id of their call */
@@ -83,6 +88,8 @@ int blx__remote_connect(struct remote *remote, const char *address, const struct
 	struct blx__conn **ret_conn, blx_error *error);
 /* Closes the connection, which must exist. Requests wait for the next one. */
 void blx__remote_drop(struct remote *remote);
+/* The same, for a member that does not serve the handle. */
+void blx__remote_leave(struct remote *remote);
 /* Returns whether the request can be sent again safely. */
 bool blx__remote_may_repeat(const struct blx__request *request);
 /* Answers a watch whose member is lost or stops as the member would have: nothing more has matched

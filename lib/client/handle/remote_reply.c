@@ -15,33 +15,49 @@ static bool has_stayed(const struct remote *remote)
 	return remote->left_ns == 0 || blx__mono_ns(remote->env) - remote->left_ns >= STAY_NS;
 }
 
-static void leave(struct remote *remote)
+void blx__remote_leave(struct remote *remote)
 {
+	remote->hops = has_stayed(remote) ? 1 : remote->hops + 1;
 	remote->left_ns = blx__mono_ns(remote->env);
+	blx__remote_search_on_leave(remote);
 	blx__remote_drop(remote);
 }
 
-/* A watch keeps trying, and must cut no call off. A shard group may lack its quorum at every
- * member, and the calls to other groups must then have time to end. */
+/* Probes cover only the system group, so a watch reports that the replica of another group gets no
+ * changes. That may be so at every member, and the calls to other groups must have time to end. */
 static bool may_watch_elsewhere(const struct remote *remote, const struct blx__request *request)
 {
-	return (remote->secure.tls != NULL || request->group == BLX__SYSTEM_GROUP ||
-		       has_stayed(remote)) &&
-	       blx__remote_may_move(remote);
+	return request->group != BLX__SYSTEM_GROUP && !remote->probe.has_failed &&
+	       has_stayed(remote) && blx__remote_may_move(remote);
+}
+
+/* A call does not wait for the probes, but tries each member once. After a failed probe the search
+ * knows better, so the handle does not go round while no member has a quorum. */
+static bool may_ask_elsewhere(const struct remote *remote)
+{
+	if (remote->secure.tls == NULL) {
+		return false;
+	}
+	return remote->probe.has_failed
+		       ? remote->search.passed > 0
+		       : has_stayed(remote) || remote->hops + 1 < remote->addresses.count;
 }
 
 /* Returns whether the refusal concerns only the member that was asked, and lasts. */
 static bool is_for_another(
 	const struct remote *remote, const struct blx__request *request, int code)
 {
+	bool is_watch = request->op == BLX__OP_WATCH;
+
 	switch (code) {
 	case BLX_EREMOVED:
 		return true;
 	case BLX_EUNAVAILABLE:
 		return !blx__request_is_of_a_member(request);
+	case BLX_EBUSY:
+		return is_watch && may_watch_elsewhere(remote, request);
 	case BLX_ENOQUORUM:
-		return request->op == BLX__OP_WATCH ? may_watch_elsewhere(remote, request)
-						    : remote->secure.tls != NULL;
+		return is_watch ? may_watch_elsewhere(remote, request) : may_ask_elsewhere(remote);
 	default:
 		return false;
 	}
@@ -81,7 +97,7 @@ static void check_time(struct remote *remote, int write_code)
 
 	remote->was_session_refused = write_code == BLX_ESESSION;
 	if (is_again && remote->open && has_stayed(remote) && blx__remote_may_move(remote)) {
-		leave(remote);
+		blx__remote_leave(remote);
 	}
 }
 
@@ -99,7 +115,7 @@ void blx__remote_on_reply(
 		resend(remote, request);
 	} else if (may_pass_on(remote, request, response->code)) {
 		request->passed_on++;
-		leave(remote);
+		blx__remote_leave(remote);
 	} else {
 		bool is_write = request->op == BLX__OP_WRITE;
 

@@ -97,8 +97,6 @@ static void learn(struct blx__secure *secure, const struct blx__response *respon
 	if (json_is_string(leader)) {
 		hosts_take(secure, json_object_get(status, "members"));
 		secure->cbs->on_members(json_object_get(status, "members"), secure->data);
-	} else if (json_is_null(leader) && !secure->is_new) {
-		secure->cbs->on_lost(secure->data);
 	}
 	json_decref(status);
 }
@@ -113,11 +111,10 @@ static void on_answer(struct blx__request *request, const struct blx__response *
 	}
 }
 
-static void ask(struct blx__secure *secure, bool is_new)
+static void ask(struct blx__secure *secure)
 {
 	/* Without memory for the timer, the next connection asks. */
 	(void)blx__timer_start_ms(secure->desk->env, &secure->timer, BLX__SECURE_ASK_MS);
-	secure->is_new = is_new;
 	if (secure->is_asking) {
 		return;
 	}
@@ -131,13 +128,13 @@ static void ask(struct blx__secure *secure, bool is_new)
 void blx__secure_ask(struct blx__secure *secure)
 {
 	if (blx__secure_knows(secure) || secure->wants_members) {
-		ask(secure, true);
+		ask(secure);
 	}
 }
 
 static void on_time(struct blx__timer *timer)
 {
-	ask(timer->data, false);
+	ask(timer->data);
 }
 
 bool blx__secure_knows(const struct blx__secure *secure)

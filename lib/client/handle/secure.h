@@ -22,9 +22,6 @@ struct blx__secure_cbs {
 	void (*on_hosts)(void *data);
 	/* A member with a leader has listed the members; see blx__hosts_read(). */
 	void (*on_members)(const json_t *members, void *data);
-	/* The member has had no leader for an interval. It may be cut off from the others, or
-	 * removed without having noticed, so try another member. */
-	void (*on_lost)(void *data);
 	/* The file is written. blx__secure_idle() may have waited for that. */
 	void (*on_idle)(void *data);
 };
@@ -42,7 +39,6 @@ struct blx__secure {
 	struct blx__timer timer;     /* until the next request */
 	struct blx__request question;
 	bool is_asking;
-	bool is_new;           /* the last request was the first on its connection */
 	struct blx__work work; /* writes the file; nothing else changes the client meanwhile */
 	bool is_writing;
 	bool is_read_only; /* the file could not be written */

@@ -119,6 +119,10 @@ static void on_frame(struct blx__conn *conn, const struct blx__frame *frame, voi
 	if (frame->kind != BLX__KIND_CALL || blx__call_head_get(&reader, &head) != 0) {
 		return;
 	}
+	if (head.op == BLX__OP_BARRIER) { /* a probe, if the machine is slow */
+		answer(conn, BLX__KIND_REPLY, frame->id, NULL, 0);
+		return;
+	}
 	atomic_fetch_add(&member.calls, 1);
 	if (atomic_load(&member.manner) == SEES) {
 		say_seen(conn, frame->id, SEEN);

@@ -22,7 +22,6 @@ static struct blx__work *work;        /* that runs */
 static char path[160];
 static unsigned questions;
 static unsigned changes;
-static unsigned losses;
 static unsigned idles;
 
 static void on_submit(struct blx__env *of, enum blx__queue queue, struct blx__work *submitted)
@@ -64,18 +63,13 @@ static void on_members(const json_t *members, void *data)
 {
 }
 
-static void on_lost(void *data)
-{
-	losses++;
-}
-
 static void on_idle(void *data)
 {
 	idles++;
 }
 
 static const struct blx__secure_cbs cbs = {
-	.on_hosts = on_hosts, .on_members = on_members, .on_lost = on_lost, .on_idle = on_idle};
+	.on_hosts = on_hosts, .on_members = on_members, .on_idle = on_idle};
 
 static void begin(void)
 {
@@ -95,7 +89,7 @@ static void begin(void)
 	ops = *env.ops;
 	ops.submit = on_submit;
 	env.ops = &ops;
-	questions = changes = losses = idles = 0;
+	questions = changes = idles = 0;
 	blx__desk_init(&desk, &desk_ops, &env, "alice");
 	cr_assert_eq(blx__secure_init(&secure, &desk, path, &cbs, NULL, NULL), 0);
 	blx__desk_open(&desk);
@@ -188,18 +182,12 @@ Test(secure, it_asks_at_intervals_whatever_the_answers_are, .init = begin, .fini
 	cr_assert_eq(questions, 3);
 }
 
-/* While nobody leads, the handle must not go from member to member as fast as it can. */
-Test(secure, a_member_without_a_leader_is_left_after_an_interval, .init = begin, .fini = end)
+Test(secure, the_list_of_a_member_without_a_leader_is_ignored, .init = begin, .fini = end)
 {
 	blx__secure_ask(&secure);
 	pipe_net_run(&net);
 	answer(STATUS("null", "b:1"));
-	cr_assert_eq(losses, 0);
 	cr_assert_eq(changes, 0, "it may know only members of long ago");
-
-	pipe_net_pass(&net, BLX__SECURE_ASK_MS + 1);
-	answer(STATUS("null", "a:1"));
-	cr_assert_eq(losses, 1);
 }
 
 /* The client may have been enrolled again meanwhile, or the file removed on purpose. */
