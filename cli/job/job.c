@@ -5,18 +5,25 @@
 #include "quote.h"
 #include "definition.h"
 
+#include <poll.h>
+
 /* ---- runs ----------------------------------------------------------------------- */
+
+/* The pause before a wait without a limit begins again. */
+#define RETRY_MS 200
 
 static int await_run(
 	blx_client *client, const struct wait *wait, uint32_t timeout_ms, blx_error *error)
 {
-	int code;
-
-	do {
-		code = blx_job_wait(client, wait->name, *(const uint64_t *)wait->data,
+	for (;;) {
+		int code = blx_job_wait(client, wait->name, *(const uint64_t *)wait->data,
 			timeout_ms == BLX_FOREVER ? CTX_DAY_MS : timeout_ms, error);
-	} while (code == BLX_ETIMEOUT && timeout_ms == BLX_FOREVER);
-	return code;
+
+		if (timeout_ms != BLX_FOREVER || !blx_err_is_temporary(code)) {
+			return code;
+		}
+		(void)poll(NULL, 0, RETRY_MS);
+	}
 }
 
 /* Without --timeout a wait takes as long as the run, which may queue for a node behind others. */

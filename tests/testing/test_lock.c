@@ -213,10 +213,12 @@ Test(fair, a_dead_waiter_blocks_the_queue_no_longer_than_its_lease, .fini = rig_
 	OK(blx_testcluster_kill(cluster, doomed, &error));
 	died_ms = rig_now_ms();
 	release();
-	await_waiters();
+	rig_sleep(2 * TTL_MS);
 	cr_assert_str_eq(order, "13");
 	cr_assert_lt(waiters[3].granted_ms - died_ms, TTL_MS * 9 / 8 + 500);
-	cr_assert(waiters[0].code < 0 && waiters[2].code < 0);
+	OK(blx_testcluster_restart(cluster, doomed, &error));
+	await_waiters();
+	cr_assert(waiters[0].code == 0 && waiters[2].code == 0, "they wait without a limit");
 }
 
 Test(fair, a_waiter_that_is_stopped_or_late_leaves_the_queue, .fini = rig_end)

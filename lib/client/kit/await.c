@@ -2,6 +2,7 @@
 #include "client/kit/await.h"
 
 #include "client/handle/client.h"
+#include "client/handle/retry.h"
 #include "client/kit/change.h"
 #include "core/base/assert.h"
 #include "core/base/backoff.h"
@@ -143,6 +144,7 @@ int blx__await(struct blx__await *await, blx_error *error)
 {
 	struct alarm alarm = {.pause_ms = PAUSE_MIN_MS};
 	blx_error result = BLX_ERROR_INIT;
+	bool is_waiting = false;
 	int rv;
 
 	PRE(await->poll_ms >= PAUSE_MIN_MS);
@@ -157,7 +159,9 @@ int blx__await(struct blx__await *await, blx_error *error)
 			result = why;
 			result.code = rv == BLX__AWAIT_PENDING ? why.code : rv;
 		}
-	} while (rv == BLX__AWAIT_PENDING && wait_turn(&alarm, await, &result) == 0);
+		is_waiting = rv == BLX__AWAIT_PENDING ||
+			     (is_waiting && blx__client_may_recover(await->client, rv));
+	} while (is_waiting && wait_turn(&alarm, await, &result) == 0);
 	blx_watch_free(alarm.watch);
 	if (result.code != 0) {
 		blx__error_copy(error, &result);

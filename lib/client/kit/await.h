@@ -5,7 +5,10 @@
  *
  * A check that waits for a record names it, and a watch of that record then triggers the next
  * check. The watch is only a hint: the check reads the state itself, and also runs on a timer. So
- * the wait works without the right to watch, and a lost member fails it as it fails any read.
+ * the wait works without the right to watch.
+ *
+ * The first check fails as any read does. Once the wait has begun, it outlasts an outage: a check
+ * with a temporary error is repeated until the deadline.
  */
 #ifndef BLX_KIT_AWAIT_H
 #define BLX_KIT_AWAIT_H

@@ -25,6 +25,9 @@ struct blx_lease {
 
 	/* Loop thread. */
 	uint64_t sent_ns;      /* of the grant or renewal in flight */
+	uint64_t confirmed_ns; /* sent_ns of the last one that has succeeded */
+	uint64_t won_fence;    /* the attempt has put the value of its lock; 0: not yet */
+	bool has_waited;       /* some attempt has begun to wait for the lock */
 	bool is_granted;       /* the attempt has a lease, and has not ended */
 	bool is_acquired;      /* and its lock, if it needs one */
 	blx_op *child;         /* waits for the lock, or watches it; has a reference to the lease */

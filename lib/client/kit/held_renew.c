@@ -3,6 +3,10 @@
  * The life of a held lease, on the loop thread. An attempt grants a lease, and then renews it until
  * the attempt ends. For a lock, a child runs beside the renewals: it first waits for the lock, and
  * then watches it. With BLX_LEASE_RESUME another attempt follows.
+ *
+ * A waiter outlasts an outage. Nothing relies on its lease yet, so it still renews that lease
+ * beyond its time to live, and keeps its place in a queue if the cluster still has the lease.
+ * Otherwise another attempt follows. The waiter holds the lock only with a recent renewal.
  */
 #include "client/kit/held.h"
 
@@ -25,9 +29,30 @@
 #define RETRY_MS  50
 #define RESUME_MS 100
 
+/* The pause after a failed renewal of a waiter whose time to live has passed. */
+#define OUTAGE_MS 250
+
 static blx_lease *lease_of(struct blx__sequence *sequence)
 {
 	return blx__container_of(sequence, blx_lease, sequence);
+}
+
+static uint64_t ttl_ns_of(const blx_lease *lease)
+{
+	return lease->opts.ttl_ms * BLX__NS_PER_MS;
+}
+
+static bool lease_has_moved(const blx_lease *lease)
+{
+	return atomic_load(&lease->sequence.client->moves) != lease->moves;
+}
+
+/* Returns whether it wants a lock that it does not hold yet, and has time for another step. */
+static bool lease_is_waiting(const blx_lease *lease)
+{
+	return lease->claim != NULL && !lease->is_acquired &&
+	       (lease->has_waited || lease->deadline_ns == BLX__NO_DEADLINE) &&
+	       blx__until_ns(2 * RESUME_MS) < lease->deadline_ns;
 }
 
 static void lease_revoke(blx_lease *lease)
@@ -48,14 +73,21 @@ static void attempt_stop(blx_lease *lease)
 	blx_op_cancel(lease->child);
 }
 
-/* BLX_ECLUSTER is final, unless the handle has just moved to a promoted cluster. */
+/* BLX_ECLUSTER is final, unless the handle has just moved to a promoted cluster. A waiter's lease
+ * that ends before its time was revoked, which ends the wait. */
 static bool attempt_may_repeat(blx_lease *lease, int code)
 {
-	blx_client *client = lease->sequence.client;
+	bool resumes = (lease->opts.flags & BLX_LEASE_RESUME) != 0;
 
-	return (lease->opts.flags & BLX_LEASE_RESUME) != 0 &&
-	       (code == BLX_ENOENT || blx__client_may_recover(client, code) ||
-		       (code == BLX_ECLUSTER && atomic_load(&client->moves) != lease->moves));
+	if (!resumes && !lease_is_waiting(lease)) {
+		return false;
+	}
+	if (code == BLX_ENOENT) {
+		return resumes || lease_has_moved(lease) ||
+		       blx__client_now_ns() >= lease->confirmed_ns + ttl_ns_of(lease);
+	}
+	return blx__client_may_recover(lease->sequence.client, code) ||
+	       (code == BLX_ECLUSTER && lease_has_moved(lease));
 }
 
 /* No step may be in flight. The program learns of a loss before the lock can pass to another. */
@@ -100,6 +132,7 @@ static void lease_hold(blx_lease *lease)
 	static const blx_error none = BLX_ERROR_INIT;
 
 	lease->is_acquired = true;
+	atomic_store(&lease->fence, lease->won_fence);
 	blx__lease_set_held(lease);
 	blx__sequence_answer(&lease->sequence);
 	blx__lease_tell(lease, &none);
@@ -146,12 +179,12 @@ static void lock_on_acquired(const blx_error *error, uint64_t fence, void *data)
 		.data = lease};
 
 	if (child_finish(lease, error)) {
+		lease->won_fence = fence;
 		if (child_adopt(lease, blx__lock_watch_start(lease->sequence.client, &watch,
-					       &lease->child, &lease->child_error)) == 0) {
-			atomic_store(&lease->fence, fence);
-			lease_hold(lease);
-		} else {
+					       &lease->child, &lease->child_error)) != 0) {
 			blx__sequence_wake(&lease->sequence);
+		} else if (blx__lease_alive_ms(lease) >= lease->opts.ttl_ms / 2) {
+			lease_hold(lease); /* otherwise a renewal is due, and does that */
 		}
 	}
 	blx__op_unref(&lease->sequence.op);
@@ -165,6 +198,7 @@ static int lock_wait(blx_lease *lease)
 		.cb = lock_on_acquired,
 		.data = lease};
 
+	lease->has_waited = true;
 	return child_adopt(lease, blx__lock_wait_start(lease->sequence.client, &wait, &lease->child,
 					  &lease->child_error));
 }
@@ -173,15 +207,20 @@ static int lock_wait(blx_lease *lease)
 
 static void renewal_send(struct blx__sequence *sequence);
 
-static uint64_t ttl_ns_of(const blx_lease *lease)
-{
-	return lease->opts.ttl_ms * BLX__NS_PER_MS;
-}
-
 static void renewal_plan(blx_lease *lease)
 {
 	blx__sequence_pause(&lease->sequence,
 		blx__left_ms(lease->sent_ns + ttl_ns_of(lease) / RENEWALS_PER_TTL), renewal_send);
+}
+
+/* Returns whether a waiter renews its lease again, although the time to live has passed. */
+static bool renewal_may_lag(const blx_lease *lease, int code)
+{
+	bool has_time = lease->won_fence == 0 || /* the child keeps the deadline */
+			blx__client_now_ns() < lease->deadline_ns;
+
+	return lease->claim != NULL && !lease->is_acquired && has_time && !lease_has_moved(lease) &&
+	       (code == 0 || blx__client_may_recover(lease->sequence.client, code));
 }
 
 static void renewal_on_answer(int code, const blx_error *error, uint64_t id, void *data)
@@ -190,6 +229,7 @@ static void renewal_on_answer(int code, const blx_error *error, uint64_t id, voi
 	uint32_t left_ms;
 
 	(void)id;
+	lease->confirmed_ns = code == 0 ? lease->sent_ns : lease->confirmed_ns;
 	if (code == 0 || code == BLX_ENOENT) {
 		blx__lease_set_renewed(lease, code == 0 ? lease->sent_ns + ttl_ns_of(lease) : 0);
 	}
@@ -199,11 +239,16 @@ static void renewal_on_answer(int code, const blx_error *error, uint64_t id, voi
 	}
 	if (lease->child_error.code != 0) {
 		attempt_end(lease, &lease->child_error);
+	} else if (left_ms == 0 && renewal_may_lag(lease, code)) {
+		blx__sequence_pause(&lease->sequence, OUTAGE_MS, renewal_send);
 	} else if (left_ms == 0) {
 		attempt_lose(lease, code != 0
 					    ? error->message
 					    : "its renewal came too late, or from another cluster");
 	} else if (code == 0) {
+		if (lease->won_fence != 0 && !lease->is_acquired) {
+			lease_hold(lease);
+		}
 		renewal_plan(lease);
 	} else {
 		blx__sequence_pause(&lease->sequence,
@@ -220,7 +265,9 @@ static void renewal_send(struct blx__sequence *sequence)
 		attempt_end(lease, &lease->child_error);
 		return;
 	}
-	timeout_ms = timeout_ms < lease->opts.ttl_ms / 2 ? timeout_ms : lease->opts.ttl_ms / 2;
+	if (timeout_ms > lease->opts.ttl_ms / 2 || lease_is_waiting(lease)) {
+		timeout_ms = lease->opts.ttl_ms / 2;
+	}
 	timeout_ms = timeout_ms > RENEW_TIMEOUT_MIN_MS ? timeout_ms : RENEW_TIMEOUT_MIN_MS;
 	lease->sent_ns = blx__client_now_ns();
 	if (blx__sequence_try(sequence,
@@ -240,6 +287,7 @@ static void grant_on_answer(int code, const blx_error *error, uint64_t id, void 
 	uint64_t now = blx__client_now_ns();
 
 	if (code == 0) {
+		lease->confirmed_ns = lease->sent_ns;
 		blx__lease_set_granted(lease, id, lease->sent_ns + ttl_ns_of(lease));
 	} else if (code == BLX_ECANCELED && error->outcome == BLX_OUTCOME_UNKNOWN) {
 		blx__lease_set_granted(
@@ -276,6 +324,7 @@ static void attempt_begin(struct blx__sequence *sequence)
 	blx_error_init(&lease->child_error);
 	blx__lease_set_granted(lease, atomic_load(&lease->id), 0);
 	lease->is_acquired = false;
+	lease->won_fence = 0;
 	lease->sent_ns = blx__client_now_ns();
 	if (blx__sequence_try(sequence, blx_lease_grant_async(sequence->client, lease->opts.ttl_ms,
 						lease->opts.holder, timeout_ms, grant_on_answer,

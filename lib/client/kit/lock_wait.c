@@ -38,7 +38,10 @@ struct waiter {
 	struct blx__lock_ahead ahead;
 	blx_watch *watch;      /* owned; NULL: there is no such wait */
 	blx_error watch_error; /* code 0: the watch has not failed */
-	bool has_read;         /* the revision of ahead is from a read */
+	/* No event has ended the wait, so the next transaction only asks whether the lock is free.
+	 * Unlike a put, that can be repeated after an unknown outcome. */
+	bool is_polling;
+	bool has_read; /* the revision of ahead is from a read */
 };
 
 static struct waiter *waiter_of(struct blx__sequence *sequence)
@@ -117,21 +120,21 @@ static void waiter_retry(struct waiter *waiter)
 	blx__sequence_pause(&waiter->sequence, waiter_left_ms(waiter, RETRY_MS), waiter_continue);
 }
 
-/* A fair waiter keeps its place through an election. It cannot after a write that may have been
- * applied, because it would not recognize the lock as its own. */
+/* A waiter keeps its lease and its place through an outage. It cannot after a write that may have
+ * been applied, because it would not recognize the lock as its own. */
 static bool waiter_may_retry(const struct waiter *waiter, const blx_error *error)
 {
 	return !waiter_is_late(waiter) &&
-	       (blx__write_was_deferred(error) ||
-		       (waiter->stage != STAGE_RACING && blx_err_is_temporary(error->code) &&
-			       error->outcome != BLX_OUTCOME_UNKNOWN));
+	       blx__client_may_recover(waiter->sequence.client, error->code) &&
+	       (error->outcome != BLX_OUTCOME_UNKNOWN || waiter->is_polling);
 }
 
 static void waiter_fail(struct waiter *waiter, const blx_error *error)
 {
 	if (waiter_may_retry(waiter, error)) {
 		waiter_retry(waiter);
-	} else if (error->code == BLX_ETIMEOUT) {
+	} else if (error->code == BLX_ETIMEOUT ||
+		   (waiter_is_late(waiter) && blx_err_is_temporary(error->code))) {
 		timeout_report(waiter);
 	} else {
 		blx__sequence_end(&waiter->sequence, error);
@@ -164,8 +167,6 @@ static void removal_on_read(
 		removal_watch(waiter);
 	} else if (code == BLX_ENOENT || code == BLX_ENOVALUE) {
 		waiter_continue(&waiter->sequence);
-	} else if (blx_err_is_temporary(code)) {
-		waiter_retry(waiter);
 	} else {
 		waiter_fail(waiter, error);
 	}
@@ -203,6 +204,7 @@ static void removal_on_event(int code, const blx_error *error, const blx_event *
 	} else if (event->kind == BLX_EVENT_COMPACTED) {
 		return; /* the end of the watch follows */
 	}
+	waiter->is_polling = waiter->is_polling && code != 0;
 	blx__sequence_wake(&waiter->sequence);
 }
 
@@ -220,6 +222,7 @@ static void removal_watch(struct waiter *waiter)
 		waiter_fail(waiter, &waiter->watch_error);
 		return;
 	}
+	waiter->is_polling = waiter->stage != STAGE_QUEUED;
 	/* The time left is rounded down. */
 	blx__sequence_pause(
 		&waiter->sequence, waiter_left_ms(waiter, WAIT_MS) + 1, removal_on_waited);
@@ -268,7 +271,9 @@ static void put_on_committed(int code, const blx_error *cause, blx_txn_result *r
 	const struct blx__lock_spec *lock = waiter->opts.lock;
 	blx_error error = *cause;
 
-	if (code == 0 && blx_txn_result_succeeded(result)) {
+	if (code == 0 && waiter->is_polling) {
+		waiter->is_polling = false;
+	} else if (code == 0 && blx_txn_result_succeeded(result)) {
 		waiter->fence = blx_txn_result_revision(result);
 	} else if (code == 0) {
 		waiter->stage = STAGE_QUEUED;
@@ -295,7 +300,19 @@ static void put_on_committed(int code, const blx_error *cause, blx_txn_result *r
 	}
 }
 
-/* Puts the value if there is none, and moves a fair waiter into or out of the queue. */
+/* Puts the value, and moves a fair waiter into or out of the queue. */
+static void put_add(const struct waiter *waiter, blx_txn *txn)
+{
+	const struct blx__lock_spec *lock = waiter->opts.lock;
+
+	(void)blx_txn_put_leased(txn, lock->path, lock->value, lock->len, waiter->opts.lease_id);
+	if (waiter->stage == STAGE_ARRIVING) {
+		blx__lock_queue_join(&waiter->queue, txn);
+	} else if (waiter->stage == STAGE_FIRST) {
+		blx__lock_queue_leave(&waiter->queue, txn);
+	}
+}
+
 static int put_commit(struct waiter *waiter)
 {
 	struct blx__sequence *sequence = &waiter->sequence;
@@ -310,11 +327,8 @@ static int put_commit(struct waiter *waiter)
 			&sequence->error, rv, "%s %s: out of memory", lock->what, lock->name);
 	}
 	(void)blx_txn_if_absent(txn, lock->path);
-	(void)blx_txn_put_leased(txn, lock->path, lock->value, lock->len, waiter->opts.lease_id);
-	if (waiter->stage == STAGE_ARRIVING) {
-		blx__lock_queue_join(&waiter->queue, txn);
-	} else if (waiter->stage == STAGE_FIRST) {
-		blx__lock_queue_leave(&waiter->queue, txn);
+	if (!waiter->is_polling) {
+		put_add(waiter, txn);
 	}
 	rv = blx_txn_commit_async(sequence->client, txn, &opts, put_on_committed, waiter,
 		&sequence->next, &sequence->error);
