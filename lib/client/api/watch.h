@@ -14,4 +14,11 @@ void blx__watch_position(blx_watch *watch, char ret_text[BLX_WATCH_POSITION_SIZE
  * lasts, it says so every few seconds. */
 bool blx__watch_take_stall(blx_watch *watch);
 
+/* For a watch with progress_ms: it also reports BLX_EVENT_PROGRESS when the member of any lane ends
+ * a wait early, because other changes make older positions useless. */
+void blx__watch_want_turnover(blx_watch *watch);
+
+/* Returns whether that has happened since the last call. */
+bool blx__watch_take_turnover(blx_watch *watch);
+
 #endif

@@ -8,6 +8,7 @@
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/table.h"
+#include "core/base/time.h"
 
 #include <string.h>
 
@@ -131,6 +132,9 @@ static int lane_ask(struct blx__lane *lane)
 	spec.rules = lane->rules;
 	spec.wait_ms = is_in_a_hurry(lane) ? 0 : wait_ms(watch);
 	ask.timeout_ms = spec.wait_ms + SLACK_MS;
+	if (watch->want_progress) { /* a little earlier, as the member has another clock */
+		lane->due_ns = blx__client_now_ns() + spec.wait_ms * BLX__NS_PER_MS * 63 / 64;
+	}
 	if (!watch->is_loading && !calls_for_initial(watch)) {
 		take_parts(watch, &ask);
 	}
@@ -233,13 +237,21 @@ static int batch_keep(const struct blx__lane *lane, const struct answer *answer)
 	return 0;
 }
 
-/* Reports progress when no lane has had an event for a whole wait. */
+/* Returns whether the answer came before the end of the wait, only to advance the position. */
+static bool is_turnover(const struct blx__lane *lane, const struct answer *answer)
+{
+	return lane->is_quiet && answer->head.next.revision > lane->at.revision &&
+	       blx__client_now_ns() < lane->due_ns;
+}
+
+/* Reports progress when no lane has had an event for a whole wait, or after a turnover. */
 static void take_progress(struct blx__lane *lane, const struct answer *answer)
 {
 	const struct blx__watch_head *head = &answer->head;
 	blx_watch *watch = lane->watch;
 	uint64_t reached =
 		head->next.revision - 1 < head->revision ? head->next.revision - 1 : head->revision;
+	bool is_early;
 	unsigned i;
 
 	reached = reached > answer->revision ? reached : answer->revision;
@@ -248,7 +260,9 @@ static void take_progress(struct blx__lane *lane, const struct answer *answer)
 	}
 	lane->is_quiet =
 		head->count == 0 && answer->tail.turn == BLX__TURN_NONE && !is_in_a_hurry(lane);
-	for (i = 0; i < watch->lanes_count; i++) {
+	is_early = watch->wants_turnover && is_turnover(lane, answer);
+	watch->was_overtaken |= is_early;
+	for (i = 0; i < watch->lanes_count && !is_early; i++) {
 		if (watch->lanes[i].watch != NULL && !watch->lanes[i].is_quiet) {
 			return;
 		}
@@ -324,6 +338,24 @@ bool blx__watch_take_stall(blx_watch *watch)
 	(void)pthread_mutex_lock(&watch->lock);
 	was = watch->was_stalled;
 	watch->was_stalled = false;
+	(void)pthread_mutex_unlock(&watch->lock);
+	return was;
+}
+
+void blx__watch_want_turnover(blx_watch *watch)
+{
+	(void)pthread_mutex_lock(&watch->lock);
+	watch->wants_turnover = true;
+	(void)pthread_mutex_unlock(&watch->lock);
+}
+
+bool blx__watch_take_turnover(blx_watch *watch)
+{
+	bool was;
+
+	(void)pthread_mutex_lock(&watch->lock);
+	was = watch->was_overtaken;
+	watch->was_overtaken = false;
 	(void)pthread_mutex_unlock(&watch->lock);
 	return was;
 }

@@ -35,6 +35,7 @@ struct blx__lane {
 	int failure;             /* the code of the last one */
 	bool is_quiet;           /* it has had no event since the last progress was reported */
 	uint64_t reached;        /* the revision for that report */
+	uint64_t due_ns;         /* for that report: when the wait of the request ends */
 
 	/* Slots arrive at the next revision. The lane waits until the one of their source is past
 	 * this revision. Borrowed; NULL: it does not wait. */
@@ -110,7 +111,9 @@ struct blx_watch {
 
 	bool has_told_end; /* to on_event */
 	bool was_stalled;  /* for blx__watch_take_stall() */
-	blx_error last;    /* error of the latest request; code 0: none */
+	bool wants_turnover;
+	bool was_overtaken; /* for blx__watch_take_turnover() */
+	blx_error last;     /* error of the latest request; code 0: none */
 
 	blx_watch_cb on_event; /* NULL: the reader calls blx_watch_next() */
 	void *data;

@@ -3,6 +3,7 @@
 #include "core/os/cancel.h"
 #include "client/api/watch.h"
 #include "client/handle/client.h"
+#include "client/handle/retry.h"
 #include "client/kit/stop.h"
 #include "client/kit/trigger_mark.h"
 #include "core/base/assert.h"
@@ -22,7 +23,8 @@
 #define CHECK_MS 1000
 
 /* Without events the position is saved, too, or the history would pass it. That takes this many
- * revisions, so that the writes of idle triggers do not keep each other going. */
+ * revisions or a turnover at the member, so that the writes of idle triggers do not keep each other
+ * going. */
 #define PROGRESS_MS    10000
 #define IDLE_REVISIONS 256
 
@@ -52,13 +54,6 @@ void(blx_trigger_opts_init)(blx_trigger_opts *opts)
 	blx__opts_init_first(opts, offsetof(blx_trigger_opts, stop_fd));
 }
 
-/* A member in this process does not return. */
-static bool may_pass(const struct run *run, int code)
-{
-	return blx_err_is_temporary(code) &&
-	       (code != BLX_EUNAVAILABLE || run->client->replica == NULL);
-}
-
 static int fail_lost(struct run *run)
 {
 	return blx__error_set(&run->error, BLX_ECONFLICT,
@@ -78,7 +73,7 @@ static int save(struct run *run)
 		blx__cancel_hold();
 		rv = blx__trigger_mark_save(&run->mark, run->client, run->lock, &run->error);
 		blx__cancel_release();
-		if (!may_pass(run, rv) || blx_lock_left_ms(run->lock) == 0) {
+		if (!blx__client_may_recover(run->client, rv) || blx_lock_left_ms(run->lock) == 0) {
 			return rv == BLX_ECONFLICT ? fail_lost(run) : rv;
 		}
 		rv = blx__pause(PAUSE_MS, &run->error);
@@ -106,16 +101,33 @@ static uint64_t revisions_of(const char *text, bool *ret_is_wide)
 	return sum;
 }
 
-static int save_if_old(struct run *run)
+/* Returns whether the watch is this many revisions ahead of the stored position. */
+static bool is_ahead(const struct run *run, uint64_t revisions)
 {
 	char text[BLX_WATCH_POSITION_SIZE];
 	bool is_wide;
 
-	(void)blx_watch_position(run->watch, text, sizeof text, NULL);
+	blx__watch_position(run->watch, text);
 	return revisions_of(text, &is_wide) >=
-			       revisions_of(run->mark.position, &is_wide) + IDLE_REVISIONS
-		       ? save(run)
-		       : 0;
+	       revisions_of(run->mark.position, &is_wide) + revisions;
+}
+
+static int save_if_old(struct run *run)
+{
+	uint64_t revisions = blx__watch_take_turnover(run->watch) ? 1 : IDLE_REVISIONS;
+
+	return is_ahead(run, revisions) ? save(run) : 0;
+}
+
+/* For a run that ends while it waits for an event. A failure only leaves the older position. */
+static void save_at_end(struct run *run)
+{
+	if (!run->mark.is_listing && is_ahead(run, 1)) {
+		blx__watch_position(run->watch, run->mark.position);
+		blx__cancel_hold();
+		(void)blx__trigger_mark_save(&run->mark, run->client, run->lock, NULL);
+		blx__cancel_release();
+	}
 }
 
 /* ---- delivering --------------------------------------------------------------------- */
@@ -326,11 +338,16 @@ static int watch_open(struct run *run, const char *position, uint32_t flags)
 		.flags = (run->opts.flags & FLAGS_OF_WATCH) | flags,
 		.progress_ms = PROGRESS_MS,
 		.from_position = position};
+	int rv;
 
 	blx_watch_free(run->watch);
 	run->watch = NULL;
 	run->skip = run->mark.part;
-	return blx_watch_open(run->client, run->mark.pattern, &opts, &run->watch, &run->error);
+	rv = blx_watch_open(run->client, run->mark.pattern, &opts, &run->watch, &run->error);
+	if (rv == 0) {
+		blx__watch_want_turnover(run->watch);
+	}
+	return rv;
 }
 
 /* Whether the revisions have jumped since, as by a recovery or a forced promotion. The consumer may
@@ -376,9 +393,12 @@ static int step(struct run *run)
 	int rv = blx_watch_next(run->watch, idle_ms != 0 && idle_ms < CHECK_MS ? idle_ms : CHECK_MS,
 		&event, &run->error);
 
+	run->is_done = rv == BLX_ETIMEOUT && idle_ms != 0 &&
+		       blx__client_now_ns() - run->event_ns >= idle_ms * BLX__NS_PER_MS;
+	if (run->is_done || rv == BLX_ECANCELED) {
+		save_at_end(run);
+	}
 	if (rv == BLX_ETIMEOUT) {
-		run->is_done = idle_ms != 0 &&
-			       blx__client_now_ns() - run->event_ns >= idle_ms * BLX__NS_PER_MS;
 		return blx_lock_left_ms(run->lock) == 0 ? fail_lost(run) : 0;
 	}
 	if (rv != 0) {
@@ -443,12 +463,18 @@ static int run_once(struct run *run)
 
 /* BLX_ENOENT: the lease of a waiting consumer has ended. A handler that has asked for the end is
  * not called again, even if its acknowledgement has failed. */
+static bool may_run_again(const struct run *run, int code)
+{
+	return run->opts.wait_ms == 0 && !run->is_done &&
+	       (blx__client_may_recover(run->client, code) || code == BLX_ECONFLICT ||
+		       code == BLX_ENOENT);
+}
+
 static int run_all(struct run *run)
 {
 	int rv = run_once(run);
 
-	while (run->opts.wait_ms == 0 && !run->is_done &&
-		(may_pass(run, rv) || rv == BLX_ECONFLICT || rv == BLX_ENOENT)) {
+	while (may_run_again(run, rv)) {
 		rv = blx__pause(PAUSE_MS, &run->error);
 		rv = rv != 0 ? rv : run_once(run);
 	}

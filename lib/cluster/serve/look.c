@@ -277,9 +277,9 @@ static void rules_begin(struct blx__look *look)
 	if (look->rules != 0 || is_of_system(look)) {
 		return;
 	}
-	next = look->at.revision > blx__history_floor(history)
-		       ? blx__history_next(history, look->at.revision)
-		       : UINT64_MAX;
+	next = blx__history_floor(history) + 1;
+	next = look->at.revision > next ? look->at.revision : next;
+	next = look->at.revision != 0 ? blx__history_next(history, next) : UINT64_MAX;
 	look->rules = next <= blx__history_last(history)
 			      ? blx__history_by(history, next).stamp
 			      : blx__machine_revision(system_of(look)) + 1;

@@ -7,6 +7,7 @@
 #include "cluster/group/contact.h"
 #include "cluster/group/group.h"
 #include "cluster/group/release.h"
+#include "cluster/group/stats.h"
 #include "cluster/group/membership/removed.h"
 #include "store/machine/command.h"
 #include "store/request/op.h"
@@ -81,6 +82,37 @@ static void end_waits(struct blx__watches *watches)
 		(void)blx__timer_start_ms(
 			blx__group_env(watches->group), &waiting->timer, ended++ / ENDS_PER_MS);
 	}
+}
+
+/* ---- positions that get old ------------------------------------------------------- */
+
+/* A watcher that waits knows only the position at which it began. Other changes push that out of
+ * the histories of all members, and after a restart the history begins at the last snapshot. So the
+ * waits end early, which gives each watcher a new position. The pause of a millisecond for each
+ * watch bounds the cost. */
+static void turnover_check(struct blx__watches *watches)
+{
+	uint64_t turnover = blx__history_quarters(watches->history) +
+			    blx__group_counters(watches->group)->snapshots_taken;
+
+	if (turnover == watches->turnover || watches->is_turnover_paused) {
+		return;
+	}
+	watches->turnover = turnover;
+	if (watches->count > 0) {
+		end_waits(watches);
+		watches->is_turnover_paused =
+			blx__timer_start_ms(blx__group_env(watches->group),
+				&watches->turnover_timer, watches->count) == 0;
+	}
+}
+
+static void on_turnover_timer(struct blx__timer *timer)
+{
+	struct blx__watches *watches = timer->data;
+
+	watches->is_turnover_paused = false;
+	turnover_check(watches);
 }
 
 /* ---- waiting watches ------------------------------------------------------------- */
@@ -377,6 +409,7 @@ void blx__watches_poll(struct blx__watches *watches)
 	if (!watches->resting && !blx__watch_index_is_idle(&watches->index)) {
 		pass_on(watches);
 	}
+	turnover_check(watches);
 }
 
 static void on_rest(struct blx__timer *timer)
@@ -400,7 +433,9 @@ void blx__watches_stop(struct blx__watches *watches)
 {
 	blx__timer_stop(blx__group_env(watches->group), &watches->rest);
 	blx__timer_stop(blx__group_env(watches->group), &watches->held_timer);
-	watches->resting = true; /* so that the timer is not started again */
+	blx__timer_stop(blx__group_env(watches->group), &watches->turnover_timer);
+	watches->resting = true; /* so that the timers are not started again */
+	watches->is_turnover_paused = true;
 }
 
 /* ---- the observer of the state machine -------------------------------------------- */
@@ -487,6 +522,7 @@ void blx__watches_init(struct blx__watches *watches, struct blx__group *group)
 	blx__list_init(&watches->held);
 	blx__timer_init(&watches->held_timer, on_held_timer, watches);
 	blx__timer_init(&watches->rest, on_rest, watches);
+	blx__timer_init(&watches->turnover_timer, on_turnover_timer, watches);
 	blx__buf_init(&watches->events);
 	blx__denials_init(&watches->denials, blx__group_info(group)->incarnation >> 1 | 1);
 	blx__watch_index_init(&watches->index, &blx__group_env(group)->hash_key);

@@ -49,8 +49,12 @@ struct blx__watches {
 	struct blx__list held;         /* waiting watches of clients with too many unread answers */
 	struct blx__timer held_timer;  /* runs while held is not empty */
 	bool is_stalled;               /* the replica got no changes at the last poll */
-	struct blx__buf events;        /* scratch */
-	uint64_t events_told;          /* counters: events sent, BLX_ECOMPACTED answers */
+	/* Quarters of the history and snapshots, when the watchers last got their positions. */
+	uint64_t turnover;
+	struct blx__timer turnover_timer; /* the pause after that */
+	bool is_turnover_paused;
+	struct blx__buf events; /* scratch */
+	uint64_t events_told;   /* counters: events sent, BLX_ECOMPACTED answers */
 	uint64_t compacted_told;
 };
 

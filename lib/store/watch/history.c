@@ -5,6 +5,7 @@
 #include "core/base/deque.h"
 #include "core/base/mem.h"
 #include "core/base/prefetch.h"
+#include "store/watch/dropped.h"
 #include "store/watch/marks.h"
 
 #include <blixard/txn.h>
@@ -43,6 +44,9 @@ struct blx__history {
 	uint64_t floor;
 	uint64_t last;
 	uint64_t last_system;
+	uint64_t quarters;
+	size_t quarter_bytes; /* pushed since the last one */
+	struct blx__dropped dropped;
 
 	struct blx__deque entries; /* in ascending order of revisions */
 
@@ -189,6 +193,28 @@ __attribute__((noinline)) static void entry_release(
 	entry_finish(entry);
 }
 
+static void dropped_add(
+	struct blx__history *history, uint64_t revision, const struct blx__change *change)
+{
+	const struct blx__item *item =
+		change->new_item != NULL ? change->new_item : change->old_item;
+
+	blx__dropped_add(&history->dropped, revision, blx__item_key(item), item->key_len);
+}
+
+/* The keys of a large subtree would take too long. */
+__attribute__((noinline)) static void dropped_add_all(
+	struct blx__history *history, const struct entry *entry)
+{
+	if (entry->count > BLX_TXN_OPS_MAX) {
+		blx__dropped_add_unknown(&history->dropped, entry->revision);
+		return;
+	}
+	for (size_t i = 0; i < entry->count; i++) {
+		dropped_add(history, entry->revision, &entry->changes[i]);
+	}
+}
+
 __attribute__((flatten, noinline)) static void forget_first(struct blx__history *history)
 {
 	struct entry *entry = place(history, 0);
@@ -204,9 +230,11 @@ __attribute__((flatten, noinline)) static void forget_first(struct blx__history 
 	history->floor = entry->revision;
 	if (entry->changes == NULL) {
 		INVARIANT(entry->count == 1);
+		dropped_add(history, entry->revision, &entry->first);
 		who_unref(entry->who);
 		change_drop(&entry->first);
 	} else {
+		dropped_add_all(history, entry);
 		entry_release(history, entry);
 	}
 	blx__deque_pop(&history->entries);
@@ -218,6 +246,7 @@ static void forget_all(struct blx__history *history)
 		forget_first(history);
 	}
 	history->floor = history->last;
+	blx__dropped_add_unknown(&history->dropped, history->last);
 	POST(history->bytes == 0);
 }
 
@@ -236,6 +265,11 @@ static void open_push(struct blx__history *history)
 	}
 	*(struct entry *)blx__deque_push(&history->entries, sizeof(struct entry)) = history->open;
 	history->bytes += history->open.bytes;
+	history->quarter_bytes += history->open.bytes;
+	if (history->quarter_bytes >= history->bytes_max / 4) {
+		history->quarter_bytes = 0;
+		history->quarters++;
+	}
 	POST(history->bytes <= history->bytes_max);
 	open_reset(history);
 }
@@ -388,6 +422,7 @@ static void forget_move(struct blx__history *history)
 	if (history->floor < oldest->revision) {
 		history->floor = oldest->revision;
 	}
+	blx__dropped_add_unknown(&history->dropped, oldest->revision);
 	history->lost_move = oldest->move.id;
 	history->moves_count--;
 	memmove(history->moves, history->moves + 1, history->moves_count * sizeof *oldest);
@@ -480,6 +515,7 @@ void blx__history_destroy(struct blx__history *history)
 	open_finish(history);
 	who_unref(history->last_who);
 	blx__marks_reset(&history->marks, 0);
+	blx__dropped_finish(&history->dropped);
 	blx__free(history->moves);
 	blx__deque_finish(&history->entries);
 	blx__free(history);
@@ -507,6 +543,18 @@ uint64_t blx__history_floor(const struct blx__history *history)
 uint64_t blx__history_last(const struct blx__history *history)
 {
 	return history->last;
+}
+
+bool blx__history_may_lack(
+	const struct blx__history *history, const struct blx__pattern *pattern, uint64_t revision)
+{
+	return revision <= history->floor &&
+	       blx__dropped_may_match(&history->dropped, pattern, revision);
+}
+
+uint64_t blx__history_quarters(const struct blx__history *history)
+{
+	return history->quarters;
 }
 
 uint64_t blx__history_last_system(const struct blx__history *history)

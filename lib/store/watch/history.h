@@ -33,6 +33,7 @@
 #define BLX__HISTORY_MOVES_MAX 256
 
 struct blx__history;
+struct blx__pattern;
 
 struct blx__change {
 	struct blx__item *old_item; /* owned reference; NULL: the key did not exist */
@@ -84,6 +85,14 @@ struct blx__machine_observer blx__history_observer(struct blx__history *history)
  * latest transaction. */
 uint64_t blx__history_floor(const struct blx__history *history);
 uint64_t blx__history_last(const struct blx__history *history);
+
+/* Returns false only if the history has dropped no move, and no change that matches the pattern, at
+ * this revision or later (watch/dropped.h). */
+bool blx__history_may_lack(
+	const struct blx__history *history, const struct blx__pattern *pattern, uint64_t revision);
+
+/* Returns a number that grows whenever a quarter of the history has been written. */
+uint64_t blx__history_quarters(const struct blx__history *history);
 
 /* Returns a revision after which no transaction of the history has changed a key below "/:". */
 uint64_t blx__history_last_system(const struct blx__history *history);

@@ -182,7 +182,11 @@ int blx__watch_fill(const struct blx__history *history, const struct blx__watch_
 		next.revision = blx__history_last(history) + 1;
 	}
 	if (next.revision <= blx__history_floor(history)) {
-		return BLX_ECOMPACTED;
+		if ((look->flags & BLX__WATCH_AUDIT) != 0 || end <= blx__history_floor(history) ||
+			blx__history_may_lack(history, look->pattern, next.revision)) {
+			return BLX_ECOMPACTED;
+		}
+		next = (struct blx__watch_at){.revision = blx__history_floor(history) + 1};
 	}
 	while (whole && next.revision < end && !is_full(&batch)) {
 		uint64_t revision = blx__history_next(

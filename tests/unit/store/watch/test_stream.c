@@ -252,11 +252,46 @@ Test(stream, what_is_forgotten_is_said_to_be, .fini = end)
 		feed_put(&feed, "/c", "3");
 	}
 
-	cr_assert_eq(fill("/a", 0), BLX_ECOMPACTED);
+	cr_assert_eq(fill("/c", 0), BLX_ECOMPACTED);
 	at.revision = blx__history_floor(feed.history);
-	cr_assert_eq(fill("/a", 0), BLX_ECOMPACTED);
+	cr_assert_eq(fill("/c", 0), BLX_ECOMPACTED);
 	at.revision = blx__history_floor(feed.history) + 1;
-	cr_assert_eq(fill("/a", 0), 0);
+	cr_assert_eq(fill("/c", 0), 0);
+}
+
+static int fill_from(uint64_t revision, const char *pattern, uint8_t flags)
+{
+	at = (struct blx__watch_at){.revision = revision};
+	return fill(pattern, flags);
+}
+
+Test(stream, only_forgotten_changes_that_may_match_end_a_watch, .fini = end)
+{
+	static const char *const matching[] = {"/**", "/*/b/**", "/a/**", "/a/b*/**", "/a/b/**",
+		"/a/b/c/**", "/a/b/c/d", "/e", "/e/**", "/f/g"};
+	static const char *const others[] = {"/a/x/**", "/a/b/x", "/e/x", "/x/**"};
+
+	begin();
+	end();
+	feed_init(&feed, 2000);
+	blx__buf_init(&events);
+	feed_put(&feed, "/a/b/c/d", "1");
+	feed_line(&feed, BLX__TXN_PUT, "/e", "2");
+	feed_line(&feed, BLX__TXN_PUT, "/f/g", "2");
+	cr_assert_eq(feed_commit(&feed), 0);
+	while (blx__history_floor(feed.history) < 3) {
+		feed_put(&feed, "/z", "3");
+	}
+
+	for (size_t i = 0; i < sizeof matching / sizeof matching[0]; i++) {
+		cr_assert_eq(fill_from(1, matching[i], 0), BLX_ECOMPACTED, "%s", matching[i]);
+	}
+	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+		cr_assert_eq(fill_from(1, others[i], 0), 0, "%s", others[i]);
+		cr_assert_eq(at.revision, blx__history_last(feed.history) + 1);
+	}
+	cr_assert_eq(fill_from(2, "/a/**", 0), 0, "it has seen that change");
+	cr_assert_eq(fill_from(2, "/a/**", BLX__WATCH_AUDIT), BLX_ECOMPACTED);
 }
 
 /* One transaction of so many puts below /t, of values of so many bytes. */
