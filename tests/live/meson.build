@@ -178,6 +178,8 @@ foreach name : alone + ['full_disk', 'bad_input', 'membership', 'grow', 'views',
 endforeach
 test('live-access_restart', find_program('access_restart.sh'), env: live_env, depends: blixard_exe,
   suite: 'live', timeout: 300)
+test('live-ride_out', find_program('ride_out.sh'), env: live_env, depends: blixard_exe,
+  suite: ['live', 'all'], timeout: 300)
 test('live-join_rights', find_program('join_rights.sh'), env: live_env, depends: blixard_exe,
   suite: 'live', is_parallel: true, timeout: 300)
 test('live-rebuild', find_program('rebuild.sh'), env: live_env, depends: blixard_exe,

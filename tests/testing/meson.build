@@ -7,7 +7,8 @@ test('unit-testing',
     include_directories: inc_tests, link_with: lib_test_support,
     dependencies: [dep_blixard_sim, dep_criterion, dep_jansson, dep_threads]),
   suite: 'unit', timeout: 120)
-foreach name : ['contention', 'driver', 'initial', 'latency', 'load', 'lock', 'loop', 'stop', 'outage']
+foreach name : ['contention', 'driver', 'initial', 'latency', 'load', 'lock', 'loop', 'stop', 'outage',
+                'patience', 'quiet', 'silent']
   program = executable('test-' + name, files('rig.c', 'test_' + name + '.c'),
     include_directories: inc_tests, link_with: lib_test_support,
     dependencies: [dep_blixard_sim, dep_criterion, dep_jansson, dep_threads])
