@@ -84,8 +84,6 @@ struct blx__group {
 	unsigned releases;    /* old states that a worker is freeing */
 	unsigned own_writes;  /* requests of blx__group_submit() in flight */
 	unsigned calls;       /* to other members, in flight */
-	unsigned hard_states; /* of the system group: records of term and vote of all groups that
-				 are not durable yet */
 	bool snapshot_wanted; /* after the next entry, however little was written */
 	bool version_writing; /* a write of the cluster version is in flight; version.h */
 	uint64_t version_awaited_ns; /* when a write first waited for an initial member; 0: never */

@@ -27,7 +27,7 @@ int blx__group_send(
 	struct blx__frame frame = {
 		.kind = kind, .id = group->info.number, .payload = payload, .len = len};
 
-	return blx__peers_send_frame(group->info.peers, id, &frame);
+	return blx__io_send_frame(group->io, id, &frame);
 }
 
 /* Returns whether the leader was heard lately. libraft forgets a leader only when the member

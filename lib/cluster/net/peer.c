@@ -260,7 +260,6 @@ static void link_made(struct peer *peer, struct blx__conn *conn, const struct bl
 								  : BLX__TIME_MAX_MS;
 	peer->echo.clock_ms -= (int64_t)(peer->made_ns / BLX__NS_PER_MS);
 	blx__timer_stop(peers->opts.env, &peer->timer);
-	blx__conn_hold(conn, peers->held);
 	blx__peer_prove(peer);
 	blx__peer_tell_keys(peer);
 	peers->opts.cbs->on_link(peer->id, true, peers->opts.data);

@@ -338,18 +338,3 @@ void blx__peers_note_no_group(struct blx__peers *peers, uint64_t id, uint64_t gr
 			peers->opts.identity->name, peer->name, BLX_EVERSION, text);
 	}
 }
-
-void blx__peers_hold(struct blx__peers *peers, bool hold)
-{
-	struct blx__list *link;
-
-	if (peers == NULL || peers->held == hold) {
-		return;
-	}
-	peers->held = hold;
-	blx__list_foreach (link, &peers->list) {
-		if (peer_of(link)->conn != NULL) {
-			blx__conn_hold(peer_of(link)->conn, hold);
-		}
-	}
-}

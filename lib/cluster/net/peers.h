@@ -189,8 +189,4 @@ int blx__peers_call(struct blx__peers *peers, uint64_t id, const struct blx__cal
  * ...". The member is dialed again, as after any loss. */
 void blx__peers_break(struct blx__peers *peers, uint64_t id, const char *why);
 
-/* While held, frames are queued and none is sent. They may depend on a term or vote that is
- * not durable yet, because set_term and set_vote return at once (LIBRAFT). */
-void blx__peers_hold(struct blx__peers *peers, bool hold);
-
 #endif

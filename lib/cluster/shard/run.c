@@ -274,14 +274,13 @@ void blx__shards_tick(struct blx__shards *shards)
 		blx__shards_read_settings(shards);
 		blx__planner_tick(shards);
 	}
-	if (!blx__shards_are_on(shards)) {
-		return;
+	if (blx__shards_are_on(shards)) {
+		blx__gathers_tick(shards);
+		if (!is_skipped) {
+			tick_groups(shards);
+		}
+		blx__beat_tick(shards);
 	}
-	blx__gathers_tick(shards);
-	if (!is_skipped) {
-		tick_groups(shards);
-	}
-	blx__beat_tick(shards);
 	blx__forward_take_back(shards->system, shards->reports);
 }
 

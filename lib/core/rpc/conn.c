@@ -117,7 +117,7 @@ void blx__conn_flush(struct blx__conn *conn)
 	struct blx__outbox *out = &conn->out[conn->filling];
 
 	if (conn->writing || conn->state == CLOSING || conn->state == CONNECTING ||
-		(conn->held && conn->state == OPEN) || out->len == 0) {
+		out->len == 0) {
 		return;
 	}
 	INVARIANT(conn->out[1 - conn->filling].len == 0); /* frames would change places */
@@ -223,7 +223,6 @@ void blx__conn_leave(struct blx__conn *conn)
 		return;
 	}
 	conn->state = LEAVING;
-	conn->held = false;
 	blx__timer_stop(conn->env, &conn->timer);
 	blx__timer_init(&conn->timer, on_leave_late, conn);
 	if (blx__timer_start_ms(conn->env, &conn->timer, BLX__CONN_LEAVE_MS) != 0) {
@@ -231,14 +230,6 @@ void blx__conn_leave(struct blx__conn *conn)
 	} else if (!conn->writing && conn->out[conn->filling].len == 0) {
 		blx__conn_end(conn, BLX_ECANCELED, "closed");
 	} else {
-		blx__conn_flush(conn);
-	}
-}
-
-void blx__conn_hold(struct blx__conn *conn, bool hold)
-{
-	conn->held = hold;
-	if (!hold) {
 		blx__conn_flush(conn);
 	}
 }

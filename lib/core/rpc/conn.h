@@ -124,9 +124,6 @@ size_t blx__conn_buffered(const struct blx__conn *conn);
  * ones. */
 void blx__conn_limit_in(struct blx__conn *conn, size_t len_max);
 
-/* While held, an open connection writes nothing to the stream. Frames are still queued. */
-void blx__conn_hold(struct blx__conn *conn, bool hold);
-
 /* Stops or resumes receiving frames. */
 void blx__conn_pause(struct blx__conn *conn, bool pause);
 

@@ -88,7 +88,6 @@ void blx__conn_welcome(struct blx__conn *conn, const struct blx__hello *own)
 	blx__conn_prove_welcome(conn, &buf);
 	blx__conn_send_own(conn, KIND_WELCOME, &buf);
 	blx__buf_finish(&buf);
-	/* The welcome must leave even if the owner holds the connection next. */
 	blx__conn_flush(conn);
 }
 

@@ -56,7 +56,6 @@ struct blx__conn {
 	bool must_read; /* or the connection ends (BLX__CONN_STALL_MS) */
 	size_t in_max;  /* of an incoming frame, after the handshake */
 	bool writing;
-	bool held;
 	bool paused;
 	bool refused;  /* by the peer, in its welcome */
 	bool nobody;   /* listens at the address */

@@ -345,6 +345,7 @@ int blx__io_create(struct blx__group *group, struct blx__io **ret_io)
 	io->group = group;
 	io->next_index = 1;
 	blx__buf_init(&io->scratch);
+	blx__list_init(&io->held);
 	blx__list_init(&io->sent);
 	blx__list_init(&io->gets);
 	blx__list_init(&io->waiting_puts);
@@ -385,6 +386,7 @@ void blx__io_destroy(struct blx__io *io)
 	}
 	PRE(io->works == 0); /* they use its memory from other threads */
 
+	blx__io_held_release(io, false);
 	blx__io_sent_free(io);
 	blx__io_install_destroy(io);
 	blx__io_reread_finish(io);

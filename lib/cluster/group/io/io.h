@@ -3,11 +3,11 @@
  * The raft_io below the guard. libraft's entries, terms and votes go to the log of wal/, its
  * messages to the peers, and its snapshots to files of snapshot/.
  *
- * set_term and set_vote return before the record is durable. Until it is, blx__peers_hold()
- * holds back all frames to other members. Entries follow the record in the same log, so they
- * never become durable before it. Nothing else that leaves the member depends on a term or a
- * vote. Answers to clients depend on entries that a majority has. To become leader, the
- * member must have sent vote requests, which leave only after the hold.
+ * set_term and set_vote return before the record is durable. Until it is, io_hold.c holds back
+ * the group's frames. Entries follow the record in the same log, so they never become durable
+ * before it. Nothing else that leaves the member depends on a term or a vote. Answers to clients
+ * depend on entries that a majority has. To become leader, the member must have sent vote
+ * requests, which leave only after the hold.
  */
 #ifndef BLX_GROUP_IO_H
 #define BLX_GROUP_IO_H
@@ -29,6 +29,10 @@ void blx__io_destroy(struct blx__io *io);
 
 /* The raft_io for the guard to wrap. */
 struct raft_io *blx__io_raft(struct blx__io *io);
+
+/* Sends a frame of the group, as soon as its term and vote are durable. Errors as
+ * blx__peers_send(). */
+int blx__io_send_frame(struct blx__io *io, uint64_t to, const struct blx__frame *frame);
 
 /* Handles a raft message from a member. */
 void blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame *frame);

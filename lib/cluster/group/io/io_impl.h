@@ -56,6 +56,8 @@ struct blx__io {
 	raft_id vote;
 	unsigned hard_states;  /* records of term and vote that are not durable yet */
 	raft_index next_index; /* index of the next entry to append */
+	struct blx__list held; /* frames that wait for those records (io_hold.c) */
+	unsigned held_count;
 
 	struct blx__buf scratch;
 	struct blx__list sent; /* struct sent: callbacks that are due */
@@ -165,6 +167,9 @@ void blx__io_sent_run(struct blx__post *post);
 void blx__io_sent_free(struct blx__io *io);
 void blx__io_notices_run(struct blx__post *post);
 void blx__io_notices_overdue(struct blx__timer *timer);
+
+/* In io_hold.c. Sends the held frames if the term and the vote are durable, or else drops them. */
+void blx__io_held_release(struct blx__io *io, bool is_durable);
 
 /* In io_reread.c. Frees the data of old commands. */
 void blx__io_shed(struct blx__io *io);

@@ -156,13 +156,13 @@ static void on_hard_state(struct blx__wal_req *req, int status)
 
 	blx__free(state);
 	INVARIANT(io->hard_states > 0);
-	io->hard_states--;
-	if (--blx__group_system(io->group)->hard_states == 0 && status == 0) {
-		blx__peers_hold(io->group->info.peers, false);
+	/* After a failed write the count stays, and so does the hold. */
+	if (status == 0 && --io->hard_states == 0) {
+		blx__io_held_release(io, !io->closed);
 	}
 }
 
-/* Holds back all frames to other members until the record is durable. */
+/* Holds back the frames of the group until the record is durable. */
 static int hard_state_submit(struct blx__io *io)
 {
 	struct hard_state *state = blx__calloc(1, sizeof *state);
@@ -174,8 +174,6 @@ static int hard_state_submit(struct blx__io *io)
 	state->req.cb = on_hard_state;
 	state->req.data = state;
 	io->hard_states++;
-	blx__group_system(io->group)->hard_states++;
-	blx__peers_hold(io->group->info.peers, true);
 	blx__wal_set_hard_state(
 		io->group->info.wal, &state->req, io->group->info.number, io->term, io->vote);
 	return 0;

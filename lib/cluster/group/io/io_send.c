@@ -109,7 +109,7 @@ static int send_entries(
 	}
 	frame.payload = frame.shared->bytes;
 	frame.len = frame.shared->len;
-	return blx__peers_send_frame(io->group->info.peers, message->server_id, &frame);
+	return blx__io_send_frame(io, message->server_id, &frame);
 }
 
 struct blx__io_told *blx__io_told_of(struct blx__io *io, raft_id id)

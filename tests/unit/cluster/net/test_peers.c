@@ -549,29 +549,3 @@ PEERS_TEST(answer_that_does_not_decode_ends_the_call_as_a_protocol_error)
 	cr_assert_eq(answer.code, BLX_EPROTO);
 	cr_assert(connected(1, 2));
 }
-
-/* ---- holding ---- */
-
-PEERS_TEST(held_peers_send_nothing_also_over_a_connection_made_meanwhile)
-{
-	configure_all();
-	settle();
-	blx__peers_hold(members[1].peers, true);
-	cr_assert_eq(blx__peers_send(members[1].peers, 2, BLX__KIND_RAFT, "x", 1), 0);
-	settle();
-	cr_assert_eq(members[2].raft_frames, 0);
-
-	pipe_net_break(&net);
-	settle();
-	cr_assert(connected(1, 2));
-	cr_assert_eq(blx__peers_send(members[1].peers, 2, BLX__KIND_RAFT, "x", 1), 0);
-	settle();
-	cr_assert_eq(members[2].raft_frames, 0);
-	cr_assert_eq(blx__peers_send(members[2].peers, 1, BLX__KIND_RAFT, "x", 1), 0);
-	pipe_net_run(&net);
-	cr_assert_eq(members[1].raft_frames, 1, "what comes in is not held");
-
-	blx__peers_hold(members[1].peers, false);
-	pipe_net_run(&net);
-	cr_assert_eq(members[2].raft_frames, 1, "the one before was lost with its connection");
-}

@@ -398,34 +398,6 @@ CONN_TEST(what_waits_is_bounded_and_there_is_room_again_when_it_left)
 	cr_assert_eq(talk_send(&talk.dials, 9, payload, sizeof payload), 0);
 }
 
-CONN_TEST(held_connection_sends_nothing_until_it_is_let_go)
-{
-	unsigned before;
-
-	talk_open();
-	before = talk.net.writes;
-	blx__conn_hold(talk.dials.conn, true);
-	cr_assert_eq(talk_send(&talk.dials, 1, "x", 1), 0);
-	cr_assert_eq(talk_send(&talk.dials, 2, "x", 1), 0);
-	pipe_net_run(&talk.net);
-	cr_assert_eq(talk.net.writes, before);
-	cr_assert_eq(talk.listens.frames, 0);
-
-	blx__conn_hold(talk.dials.conn, false);
-	pipe_net_run(&talk.net);
-	cr_assert_eq(talk.listens.frames, 2);
-}
-
-CONN_TEST(hold_that_comes_after_send_in_the_same_turn_still_holds)
-{
-	talk_open();
-	cr_assert_eq(talk_send(&talk.dials, 1, "x", 1), 0);
-	blx__conn_hold(talk.dials.conn, true);
-	pipe_net_run(&talk.net);
-
-	cr_assert_eq(talk.listens.frames, 0);
-}
-
 CONN_TEST(paused_connection_takes_nothing_in_and_loses_nothing)
 {
 	static uint8_t payload[3000];
