@@ -50,6 +50,7 @@ enum blx__guard_cure {
 	BLX__CURE_SOLE_VOTER = 1 << 2, /* the only voter elects itself without a new term */
 	BLX__CURE_CONTACT = 1 << 25,   /* a leader that is cut off leads for two timeouts */
 	BLX__CURE_PAUSE = 1LL << 31,   /* a write after a pause waits for a heartbeat */
+	BLX__CURE_OWN_DISK = 1LL << 34, /* commits nothing before the leader's own disk has it */
 	/* guard_ack.c */
 	BLX__CURE_ACK = 1 << 3,        /* acknowledges entries that were never compared */
 	BLX__CURE_ACK_STORED = 1 << 4, /* acknowledges entries that are not on disk */

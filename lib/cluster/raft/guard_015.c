@@ -9,6 +9,12 @@
  * is committed. libraft checks the index r->last_stored, so the guard sets it to the right
  * index during the check.
  *
+ * A leader that waits for its own disk (fixed in 0.22; dissertation 10.2.1). 0.15.0 commits only
+ * what the leader has stored, so its slow disk delays every write, and its hung disk stops them.
+ * Invariant: an entry of the leader's term is committed as soon as any majority has stored it. The
+ * guard raises the commit index, and libraft applies the entries when it handles the answer. A
+ * former leader may thus know of more commits than it has stored (guard_recv.c).
+ *
  * A leader that is cut off (fixed in 0.22). Once in each election timeout, libraft checks
  * whether a majority answered within it. A leader that loses its majority just after a check
  * leads for nearly two timeouts. Invariant: a leader leads for at most one timeout after the
@@ -76,11 +82,10 @@ static raft_index majority_index(const struct raft *raft, raft_id from, raft_ind
 static raft_index index_to_ask(struct blx__guard *guard, raft_id from, raft_index answer)
 {
 	struct raft *raft = guard->raft;
-	raft_index last = raft_last_index(raft);
 	raft_index index = raft->last_stored;
 
 	if (blx__guard_cures(guard, BLX__CURE_QUORUM)) {
-		raft_index agreed = majority_index(raft, from, answer < last ? answer : last);
+		raft_index agreed = majority_index(raft, from, answer);
 
 		index = agreed < index ? agreed : index;
 	}
@@ -91,10 +96,35 @@ static raft_index index_to_ask(struct blx__guard *guard, raft_id from, raft_inde
 	return index > raft->commit_index ? index : raft->commit_index;
 }
 
+/* libraft applies entries only after an answer that is news. */
+static void commit_ahead(struct blx__guard *guard, raft_id from, raft_index answer)
+{
+	struct raft *raft = guard->raft;
+	raft_index agreed;
+	unsigned i = 0;
+
+	if (answer <= raft->last_stored || !blx__guard_cures(guard, BLX__CURE_OWN_DISK)) {
+		return;
+	}
+	while (i < raft->configuration.n && raft->configuration.servers[i].id != from) {
+		i++;
+	}
+	if (i == raft->configuration.n || answer <= blx__inner_match(raft, i)) {
+		return;
+	}
+	agreed = majority_index(raft, from, answer);
+	if (agreed > raft->last_stored && agreed > raft->commit_index &&
+		blx__guard_term_of(guard, agreed) == raft->current_term) {
+		raft->commit_index = agreed;
+	}
+}
+
 static void lead_result(struct blx__guard *guard, struct raft_message *message)
 {
 	struct raft *raft = guard->raft;
 	const struct raft_append_entries_result *result = &message->append_entries_result;
+	raft_index last = raft_last_index(raft);
+	raft_index answer = result->last_log_index < last ? result->last_log_index : last;
 	raft_index stored = raft->last_stored;
 	raft_index asked;
 
@@ -102,7 +132,9 @@ static void lead_result(struct blx__guard *guard, struct raft_message *message)
 		blx__guard_deliver(guard, message);
 		return;
 	}
-	asked = index_to_ask(guard, message->server_id, result->last_log_index);
+	commit_ahead(guard, message->server_id, answer);
+	asked = index_to_ask(guard, message->server_id, answer);
+	asked = asked < stored ? asked : stored; /* raft never overrates its disk */
 	raft->last_stored = asked;
 	blx__guard_deliver(guard, message);
 	if (raft->last_stored == asked) {

@@ -18,7 +18,7 @@ uint64_t blx__guard_faults(void)
 			   BLX__CURE_ACK_STORED | BLX__CURE_ACK_STALE | BLX__CURE_DRAIN |
 			   BLX__CURE_COMMIT_LIMIT | BLX__CURE_INSTALL | BLX__CURE_CONF |
 			   BLX__CURE_CANDIDACY | BLX__CURE_TRANSFEREE | BLX__CURE_TRANSFER |
-			   BLX__CURE_AWAY);
+			   BLX__CURE_AWAY | BLX__CURE_OWN_DISK);
 }
 
 void blx__guard_lead_result(struct blx__guard *guard, struct raft_message *message)

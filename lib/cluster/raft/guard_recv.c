@@ -17,7 +17,8 @@
  * Commits taken back (libraft 0.22). A follower that learns of new commits sets its commit index to
  * the last entry that the request covers, even if it was higher. Invariant (Raft figure 2): the
  * commit index never decreases. The guard makes the request not mention commits beyond its own
- * entries, which both versions then handle correctly.
+ * entries, which both versions then handle correctly. libraft 0.15 would lower the index to the
+ * last stored entry, so a former leader whose disk is behind (guard_015.c) hears of no new commits.
  *
  * A resent entry (8be539d, 8664f007). libraft counts references to entries by (index, term). If
  * an entry is truncated while its old copy is being written or sent, and a third leader sends
@@ -134,12 +135,17 @@ static void withhold(struct blx__guard *guard, struct raft_append_entries *args)
 
 static void limit_commit(struct blx__guard *guard, struct raft_append_entries *args)
 {
+	const struct raft *raft = guard->raft;
 	raft_index covered = args->prev_log_index + args->n_entries;
 
 	if (args->leader_commit > covered &&
 		(blx__guard_cures(guard, BLX__CURE_COMMIT_LIMIT) ||
 			blx__guard_cures(guard, BLX__CURE_COMMIT_BACK))) {
 		args->leader_commit = covered;
+	}
+	if (raft->last_stored < raft->commit_index && args->leader_commit > raft->commit_index &&
+		!guard->installing && blx__guard_cures(guard, BLX__CURE_OWN_DISK)) {
+		args->leader_commit = raft->commit_index;
 	}
 }
 

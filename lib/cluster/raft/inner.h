@@ -42,10 +42,6 @@ void blx__inner_log(const struct raft *raft, struct blx__inner_log *ret_log);
 /* Returns whether a write or a message refers to the data of this entry, which is in the log. */
 bool blx__inner_is_lent(const struct raft *raft, raft_index index);
 
-/* Returns the last entry that a correct raft may have committed. 0.15 only commits entries that
- * are on this disk. */
-raft_index blx__inner_commit_max(struct raft *raft);
-
 /* The last entry in the snapshot. 0: there is no snapshot. */
 raft_index blx__inner_snapshot_index(const struct raft *raft);
 void blx__inner_snapshot_term_set(struct raft *raft, raft_term term);

@@ -74,11 +74,6 @@ bool blx__inner_is_lent(const struct raft *raft, raft_index index)
 	return ref->count > 1 || ref->next != NULL;
 }
 
-raft_index blx__inner_commit_max(struct raft *raft)
-{
-	return raft->last_stored;
-}
-
 raft_index blx__inner_snapshot_index(const struct raft *raft)
 {
 	return raft->log.snapshot.last_index;

@@ -182,11 +182,6 @@ bool blx__inner_is_lent(const struct raft *raft, raft_index index)
 	return ref->count > 1 || ref->next != NULL;
 }
 
-raft_index blx__inner_commit_max(struct raft *raft)
-{
-	return raft_last_index(raft);
-}
-
 raft_index blx__inner_snapshot_index(const struct raft *raft)
 {
 	return raft->trail.snapshot.index;

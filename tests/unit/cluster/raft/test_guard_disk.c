@@ -79,7 +79,7 @@ Test(guard_append, behind_a_write_that_failed_there_is_no_other)
 
 Test(guard_append, a_leader_ends_when_a_write_fails)
 {
-	raft_sim_check_cure(all_writes_fail, BLX__CURE_FAIL_STOP, 0,
+	raft_sim_check_cure(all_writes_fail, BLX__CURE_FAIL_STOP, BLX__CURE_OWN_DISK,
 		RAFT_SIM_EITHER(RAFT_SIM_CRASHED, RAFT_SIM_OK));
 }
 

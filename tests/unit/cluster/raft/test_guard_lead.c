@@ -133,6 +133,65 @@ Test(guard_lead, writes_are_committed_while_others_keep_coming)
 	raft_sim_check_cure(steady_writes, BLX__CURE_QUORUM, 0, RAFT_SIM_STUCK);
 }
 
+/* ---- the leader's own disk ----------------------------------------------- */
+
+static enum raft_sim_outcome hung_leader(struct raft_sim *sim)
+{
+	raft_sim_found(sim, 3, 0);
+	raft_sim_elect(sim, 1);
+	sim->member[1].disk.append_ms = 60000;
+	return raft_sim_write(sim, 'x', 100);
+}
+
+Test(guard_lead, a_leader_commits_on_the_disks_of_its_followers)
+{
+	raft_sim_check_cure(hung_leader, BLX__CURE_OWN_DISK, 0, RAFT_SIM_STUCK);
+}
+
+static enum raft_sim_outcome hung_leader_and_one_follower(struct raft_sim *sim)
+{
+	raft_sim_found(sim, 3, 0);
+	raft_sim_elect(sim, 1);
+	sim->member[1].disk.append_ms = 60000;
+	raft_sim_crash(sim, 3);
+	return raft_sim_write(sim, 'x', 5000) == RAFT_SIM_OK ? RAFT_SIM_VIOLATED : RAFT_SIM_OK;
+}
+
+Test(guard_lead, a_leader_does_not_count_an_entry_that_its_disk_lacks)
+{
+	raft_sim_check_cure(hung_leader_and_one_follower, 0, 0, RAFT_SIM_OK);
+}
+
+/* The former leader has applied more than it has stored, and then hears of further commits. */
+static enum raft_sim_outcome hung_leader_follows(struct raft_sim *sim)
+{
+	const struct raft *former = &sim->member[1].raft;
+
+	if (hung_leader(sim) != RAFT_SIM_OK) {
+		return RAFT_SIM_STUCK;
+	}
+	raft_sim_cut_off(sim, 1, true);
+	if (!elect_with(sim, 2, 3)) {
+		return RAFT_SIM_STUCK;
+	}
+	raft_sim_heal(sim);
+	raft_sim_run(sim, 1000);
+	if (raft_sim_write(sim, 'y', 1000) != RAFT_SIM_OK) {
+		return RAFT_SIM_STUCK;
+	}
+	raft_sim_run(sim, 1000);
+	sim->member[1].disk.append_ms = 1;
+	raft_sim_run(sim, 62000);
+	return !sim->member[1].failed && former->last_applied == sim->member[2].raft.last_applied
+		       ? RAFT_SIM_OK
+		       : RAFT_SIM_STUCK;
+}
+
+Test(guard_lead, a_former_leader_takes_no_commit_back_while_its_disk_is_behind)
+{
+	raft_sim_check_cure(hung_leader_follows, 0, 0, RAFT_SIM_OK);
+}
+
 /* ---- the lone voter ------------------------------------------------------ */
 
 static enum raft_sim_outcome lone_voter_restarts(struct raft_sim *sim)
