@@ -138,6 +138,7 @@ static void mark_run(struct blx__work *work)
 	struct blx__wal *wal = work->data;
 
 	wal->mark_job.code = blx__wal_mark_write(&wal->mark, wal->mark_lsn, &wal->mark_job.error);
+	wal->mark_job.took_ns = blx__mono_ns(wal->env) - wal->mark_job.since_ns;
 }
 
 static void on_mark(struct blx__work *work)
@@ -150,6 +151,7 @@ static void on_mark(struct blx__work *work)
 		tell_due(wal);
 	} else {
 		wal->stats.syncs++;
+		wal->last_sync_ns = wal->mark_job.took_ns;
 	}
 	blx__wal_advance(wal);
 }
@@ -162,6 +164,14 @@ static void mark_start(struct blx__wal *wal)
 	INVARIANT(wal->mark_lsn < wal->confirmed_lsn);
 	wal->mark_lsn = wal->confirmed_lsn;
 	job_submit(wal, &wal->mark_job, mark_run, on_mark);
+}
+
+void blx__wal_probe(struct blx__wal *wal)
+{
+	if (wal->code == 0 && !wal->closing && !wal->batch_job.busy && !wal->mark_job.busy) {
+		wal->mark_lsn = wal->confirmed_lsn;
+		job_submit(wal, &wal->mark_job, mark_run, on_mark);
+	}
 }
 
 static void on_mark_timer(struct blx__timer *timer)
@@ -356,6 +366,7 @@ static void batch_run(struct blx__work *work)
 	struct blx__wal *wal = work->data;
 
 	blx__wal_writer_write(&wal->writer, &wal->batch);
+	wal->batch_job.took_ns = blx__mono_ns(wal->env) - wal->batch_job.since_ns;
 }
 
 /* Starts the next batch before it calls the callbacks of this one, so that the disk does not
@@ -380,6 +391,7 @@ static void on_batch(struct blx__work *work)
 		return;
 	}
 	blx__wal_account(wal);
+	wal->last_sync_ns = wal->batch_job.took_ns;
 	changed = wal->batch.next != NULL;
 	batch_start(wal);
 	if (changed) {
@@ -636,9 +648,20 @@ const struct blx__histogram *blx__wal_syncs(const struct blx__wal *wal)
 	return &wal->syncs;
 }
 
+uint64_t blx__wal_last_sync_ns(const struct blx__wal *wal)
+{
+	return wal->last_sync_ns;
+}
+
+/* The recycler counts only while requests wait for its segment. */
 uint64_t blx__wal_waiting_ns(const struct blx__wal *wal)
 {
-	const struct blx__wal_job *job = wal->batch_job.busy ? &wal->batch_job : &wal->mark_job;
+	const struct blx__wal_job *job = &wal->mark_job;
 
+	if (wal->batch_job.busy) {
+		job = &wal->batch_job;
+	} else if (wal->keep_job.busy && !blx__list_empty(&wal->pending)) {
+		job = &wal->keep_job;
+	}
 	return job->busy ? blx__mono_ns(wal->env) - job->since_ns : 0;
 }

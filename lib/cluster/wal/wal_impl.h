@@ -24,6 +24,7 @@
 
 struct blx__wal_job {
 	uint64_t since_ns; /* when it was submitted */
+	uint64_t took_ns;  /* from then until the disk thread had written a batch or the mark */
 	struct blx__work work;
 	bool busy;
 	int code;
@@ -104,6 +105,7 @@ struct blx__wal {
 
 	struct blx__wal_stats stats;
 	struct blx__histogram syncs;
+	uint64_t last_sync_ns; /* of a batch or the mark */
 };
 
 void blx__wal_destroy(struct blx__wal *wal);
