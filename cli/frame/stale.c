@@ -8,6 +8,25 @@ static const char *as_of(const blx_staleness *state, char text[UTC_SIZE])
 		       : NULL;
 }
 
+static const char *stale_cause(const struct ctx *ctx, const blx_staleness *state)
+{
+	char *text = NULL;
+	json_t *status = NULL;
+	bool has_leader;
+
+	if (state->has_leader) {
+		return "this replica lags behind the leader";
+	}
+	if (blx_status(ctx->client, ctx_left_ms(ctx) / 2 + 1, &text, NULL) == 0) {
+		status = json_loads(text, 0, NULL);
+		blx_free(text);
+	}
+	has_leader = json_is_string(json_object_get(status, "leader")) &&
+		     json_integer_value(json_object_get(status, "commit_wait_ms")) > 0;
+	json_decref(status);
+	return has_leader ? "the cluster cannot commit writes" : "no leader";
+}
+
 struct stale stale_check(const struct ctx *ctx, const char *path)
 {
 	struct stale stale = {.state = BLX_STALENESS_INIT};
@@ -24,8 +43,8 @@ struct stale stale_check(const struct ctx *ctx, const char *path)
 		(void)snprintf(
 			when, sizeof when, "%s (%" PRIu64 " s ago)", time, state->age_ms / 1000);
 	}
-	(void)snprintf(stale.text, sizeof stale.text, "%s, as of %s%s",
-		state->has_leader ? "this replica lags behind the leader" : "no leader", when,
+	(void)snprintf(stale.text, sizeof stale.text, "%s, as of %s%s", stale_cause(ctx, state),
+		when,
 		state->host_lease_expired
 			? "; this host's lease has expired, so it has stopped its "
 			  "exclusive services, unless they stay"

@@ -100,7 +100,7 @@ VERB(node_rebuild, 0)
 static void print_health(const struct ctx *ctx, const json_t *root)
 {
 	static const struct status_column columns[] = {{"MEMBER", "name"}, {"HEALTH", "health"},
-		{"VOTER", "voter"}, {"HEARD-MS-AGO", "heard_ms_ago"}, {0}};
+		{"VOTER", "voter"}, {"HEARD-MS-AGO", "heard_ms_ago"}, {"DISK", "disk_speed"}, {0}};
 	const json_t *members = json_object_get(root, "members");
 	json_int_t voters = 0;
 	json_int_t healthy = 0;

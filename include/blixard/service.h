@@ -279,7 +279,7 @@ typedef struct blx_staleness {
 	size_t size;
 	/* 1: no leader confirms the replica, and no ordinary election explains that. */
 	int is_stale;
-	int has_leader;
+	int has_leader; /* 0 also if the leader cannot commit */
 	/* 1: the member is a node, and its host has stopped its exclusive services. */
 	int host_lease_expired;
 	uint64_t age_ms; /* as in blx_read_info */
@@ -295,8 +295,9 @@ BLX_API void blx_staleness_init(blx_staleness *staleness);
  * Checks whether local reads of the asked member are stale. Call it before such a read. It needs no
  * quorum. If the replica is older than four election timeouts, has not caught up since the start,
  * or the host lease has expired, the call tries a linearizable read. The replica is stale if that
- * fails. For an old replica of a member that hears a leader and has caught up before, the read gets
- * at most 500 ms. path chooses the group if the cluster has shards; NULL: group 0.
+ * fails, or if the cluster has been unable to commit for that long. For an old replica of a member
+ * that hears a leader and has caught up before, the read gets at most 500 ms. path chooses the
+ * group if the cluster has shards; NULL: group 0.
  */
 BLX_API int blx_staleness_get(blx_client *client, const char *path, uint32_t timeout_ms,
 	blx_staleness *ret_staleness, blx_error *error);

@@ -62,15 +62,26 @@ static int probe(blx_client *client, const char *path, const blx_read_opts *opts
 	return rv;
 }
 
-/* The replica is old, but a leader may be about to confirm it. */
-static int confirm(blx_client *client, const char *path, uint64_t until_ns,
-	blx_staleness *staleness, blx_error *error)
+/* The replica is old, but a leader may be about to confirm it. A leader that cannot commit confirms
+ * reads, and yet the replica goes on aging. */
+static int confirm(blx_client *client, const char *path, struct blx__currency currency,
+	uint64_t until_ns, blx_staleness *staleness, blx_error *error)
 {
+	blx_read_info info = BLX_READ_INFO_INIT;
 	blx_read_opts opts = blx__read_linearizable(blx__left_ms(until_ns));
 	blx_error why = BLX_ERROR_INIT;
-	int rv = probe(client, path, &opts, NULL, &why);
+	int rv = probe(client, path, &opts, &info, &why);
+	bool is_confirmed = rv == 0 || rv == BLX_ENOENT;
 
-	if (rv == 0 || rv == BLX_ENOENT) {
+	if (path != NULL) {
+		currency.commit_wait_ms =
+			is_confirmed && info.age_ms != UINT64_MAX ? info.age_ms : 0;
+	}
+	if (is_confirmed && blx__currency_is_stalled(currency)) {
+		staleness->age_ms = currency.commit_wait_ms;
+		staleness->is_stale = 1;
+		staleness->has_leader = 0;
+	} else if (is_confirmed) {
 		staleness->age_ms = 0;
 		staleness->has_leader = 1;
 	} else if (rv == BLX_ENOQUORUM || rv == BLX_ETIMEOUT || rv == BLX_ENOTMEMBER ||
@@ -124,7 +135,7 @@ int blx_staleness_get(blx_client *client, const char *path, uint32_t timeout_ms,
 		until_ns = soon_ns < until_ns ? soon_ns : until_ns;
 	}
 	if (blx__currency_is_outdated(currency) || found.host_lease_expired) {
-		rv = confirm(client, path, until_ns, &found, error);
+		rv = confirm(client, path, currency, until_ns, &found, error);
 	}
 	if (rv == 0) {
 		BLX__OUT(ret_staleness, &found);

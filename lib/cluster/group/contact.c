@@ -159,7 +159,8 @@ struct blx__currency blx__group_currency(struct blx__group *group)
 {
 	struct blx__currency currency = {
 		.has_caught_up = group->info.caught_up && !blx__group_system(group)->info.removed,
-		.age_ms = blx__group_age_ms(group),
+		.age_ms = blx__group_replica_age_ms(group),
+		.commit_wait_ms = blx__group_commit_wait_ms(group),
 		.silence_ms = blx__group_leader_age_ms(group),
 		.election_ms = group->info.opts.election_timeout_ms};
 

@@ -119,7 +119,7 @@ int blx__divergence_check_dir(const struct blx__files *files, const char *dir, b
 static void announce(struct blx__group *system, uint64_t id)
 {
 	if (blx__group_version(system) >= BLX__FORMAT_DIGESTS) {
-		(void)blx__group_send(system, id, BLX__KIND_DIVERGED, "", 0);
+		(void)blx__peers_send(system->info.peers, id, BLX__KIND_DIVERGED, "", 0);
 	}
 }
 

@@ -9,6 +9,7 @@
  * wait in the log until the queue has room.
  *
  * Entries that are only on disk (raft/shed.h) wait in the same way, until they have been read.
+ * So do those for a follower whose disk is backlogged (io/disk_monitor.h).
  *
  * Each piece is an AppendEntries that the leader could have sent anyway, so safety does not depend
  * on this state. If the follower has not got what counts as under way, it refuses the next message,

@@ -64,6 +64,8 @@ void blx__group_on_frame(struct blx__group *group, uint64_t from, const struct b
 		blx__rollback_on_frame(group, from, &reader);
 	} else if (frame->kind == BLX__KIND_DISK) {
 		blx__disk_on_frame(&group->disk, from, &reader);
+	} else if (frame->kind == BLX__KIND_DISK_SPEED) {
+		blx__disk_monitor_on_frame(group, from, &reader);
 	} else if (frame->kind == BLX__KIND_DIVERGED) {
 		blx__divergence_on_frame(group, from);
 	}
@@ -93,6 +95,7 @@ static bool are_all_voters_starting(struct blx__group *system)
 void blx__group_on_link(struct blx__group *system, uint64_t id, bool connected)
 {
 	blx__disk_on_link(&system->disk, id, connected);
+	blx__disk_monitor_on_link(system, id, connected);
 	if (connected && blx__group_is_running(system) && blx__group_is_starting(system) &&
 		are_all_voters_starting(system)) {
 		blx__io_all_restarted(system->io);

@@ -156,6 +156,11 @@ static bool on_guard_admit(void *data, unsigned n, size_t bytes, bool commands, 
 	return blx__disk_admit(&group->disk, n, bytes, tier) == 0;
 }
 
+static unsigned on_guard_sync_ms(void *data)
+{
+	return blx__disk_election_sync_ms(data);
+}
+
 static void on_guard_fail(void *data, int status, const char *what)
 {
 	struct blx__group *group = data;
@@ -174,12 +179,14 @@ static void on_guard_fail(void *data, int status, const char *what)
 static int parts_create(struct blx__group *group)
 {
 	struct blx__guard_opts opts = {
+		.shared = &blx__group_system(group)->monitor.guards,
 		.patience_ms = group->info.opts.election_timeout_ms,
 		.turn_ms = group->info.opts.heartbeat_ms,
 		.vote_guard_ms = group->quiet_start ? raft_timeout_ms(group) : 0,
 		.on_fail = on_guard_fail,
 		.admit = on_guard_admit,
 		.frees = blx__entry_frees,
+		.sync_ms = on_guard_sync_ms,
 		.data = group,
 	};
 	int rv;

@@ -207,8 +207,8 @@ bool blx__group_frame_names_group(const struct blx__frame *frame);
 /* Returns whether the frame asks for a vote. */
 bool blx__group_frame_asks_vote(const struct blx__frame *frame);
 
-/* Handles a frame that names this group. The system group also gets BLX__KIND_DISK and
- * BLX__KIND_DIVERGED. */
+/* Handles a frame that names this group. The system group also gets BLX__KIND_DISK,
+ * BLX__KIND_DISK_SPEED and BLX__KIND_DIVERGED. */
 void blx__group_on_frame(struct blx__group *group, uint64_t from, const struct blx__frame *frame);
 
 /* A connection to a member was made or lost. */
@@ -375,6 +375,10 @@ uint64_t blx__group_silence_ns(const struct blx__group *group, uint64_t now_ns);
 uint64_t blx__group_leader_age_ms(struct blx__group *group);
 
 /* ANY THREAD: the same since this replica last had all that a leader called committed. */
+uint64_t blx__group_replica_age_ms(struct blx__group *group);
+
+/* ANY THREAD: the age that reads report. It also grows while the group cannot commit
+ * (commit_wait.h). */
 uint64_t blx__group_age_ms(struct blx__group *group);
 
 /* ANY THREAD: returns whether the replica holds all writes acknowledged up to max_age_ms ago. */

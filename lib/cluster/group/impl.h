@@ -4,11 +4,13 @@
 #define BLX_GROUP_IMPL_H
 
 #include "cluster/group/behind.h"
+#include "cluster/group/commit_wait.h"
 #include "cluster/group/compare.h"
 #include "cluster/group/contact.h"
 #include "cluster/group/divergence.h"
 #include "cluster/group/group.h"
 #include "cluster/group/io/disk.h"
+#include "cluster/group/io/disk_monitor.h"
 #include "cluster/group/io/io.h"
 #include "cluster/group/measures.h"
 #include "cluster/group/membership/changes.h"
@@ -56,6 +58,7 @@ struct blx__group {
 	struct blx__disk disk;
 	struct blx__quiet quiet;
 	struct blx__behind behind;
+	struct blx__commit_wait commit_wait;
 	struct blx__clock clock; /* that of the system group serves all */
 	/* ANY THREAD. Of the system group: the latest time that any group is known to have. */
 	_Atomic int64_t latest_ms;
@@ -97,6 +100,7 @@ struct blx__group {
 	struct blx__compare compare;
 	struct blx__rollback rollback;
 	struct blx__divergence divergence;
+	struct blx__disk_monitor monitor; /* that of the system group serves all */
 };
 
 _Static_assert(offsetof(struct blx__group, info) == 0, "blx__group_info() relies on it");

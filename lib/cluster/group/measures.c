@@ -20,9 +20,12 @@ static void add_state(struct blx__group *group, struct blx__metrics *out)
 		"1 if this member has caught up since its start.");
 	blx__metric_gauge(out, "replica_is_outdated",
 		blx__currency_is_outdated(blx__group_currency(group)),
-		"1 if no leader has confirmed this replica for four election timeouts, or since "
-		"its "
-		"start.");
+		"1 if no leader that can commit has confirmed this replica for four election "
+		"timeouts, or since its start.");
+	blx__metric_gauge(out, "commit_waiting_seconds",
+		blx__group_commit_wait_ms(group) * BLX__NS_PER_MS,
+		"For how long the cluster has been unable to commit. 0 until half an election "
+		"timeout has passed.");
 	blx__metric_gauge(out, "is_removed", group->info.removed,
 		"1 if this member was removed from the cluster.");
 	blx__metric_gauge(out, "term", blx__group_term(group), "The current term.");
@@ -128,6 +131,9 @@ static void add_disk(const struct blx__group *group, struct blx__metrics *out)
 	blx__metric_gauge(out, "disk_is_low", group->disk.low, "1 if little space is left.");
 	blx__metric_gauge(out, "disk_is_full", group->disk.full,
 		"1 if this member accepts no writes for lack of space.");
+	blx__metric_gauge(out, "disk_is_slow", group->monitor.own.report.is_slow,
+		"1 if the disk is much slower than those of a majority, so that this member does "
+		"not lead.");
 	blx__metric_gauge(out, "data_dir_is_lost", group->disk.loss != NULL,
 		"1 if the data directory was deleted or replaced, or a file in it. Only a sole "
 		"voter keeps running.");

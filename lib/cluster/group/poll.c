@@ -107,6 +107,7 @@ bool blx__group_poll(struct blx__group *group)
 
 	blx__guard_poll(group->guard);
 	blx__behind_apply(&group->behind, blx__raft_applied(group->info.raft));
+	blx__commit_wait_poll(group);
 	blx__compare_poll(group);
 	changed = role_changed(group);
 	if (group->info.system == NULL) {
@@ -148,9 +149,11 @@ void blx__group_tick(struct blx__group *group)
 {
 	blx__contact_tick(group);
 	blx__disk_tick(&group->disk);
+	blx__commit_wait_tick(group);
 	blx__io_prune(group->io);
 	blx__fetchers_tick(group);
 	if (group->info.system == NULL) {
+		blx__disk_monitor_tick(group);
 		blx__quiet_tick(group);
 		blx__voter_clocks_tick(group);
 		blx__group_version_tick(group);

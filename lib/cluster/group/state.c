@@ -113,7 +113,7 @@ uint64_t blx__group_leader_age_ms(struct blx__group *group)
 	return heard == 0 ? UINT64_MAX : (blx__group_now_ns(group) - heard) / BLX__NS_PER_MS;
 }
 
-uint64_t blx__group_age_ms(struct blx__group *group)
+uint64_t blx__group_replica_age_ms(struct blx__group *group)
 {
 	/* In this order, because a message sets them in the other one. */
 	uint64_t heard_ns = atomic_load(&group->heard_ns);
@@ -129,6 +129,22 @@ uint64_t blx__group_age_ms(struct blx__group *group)
 	}
 	return current_ns == 0 ? UINT64_MAX
 			       : (blx__group_now_ns(group) - current_ns) / BLX__NS_PER_MS;
+}
+
+uint64_t blx__group_commit_wait_ms(struct blx__group *group)
+{
+	uint64_t since_ns =
+		atomic_load_explicit(&group->commit_wait.stalled_ns, memory_order_relaxed);
+
+	return since_ns == 0 ? 0 : (blx__group_now_ns(group) - since_ns) / BLX__NS_PER_MS;
+}
+
+uint64_t blx__group_age_ms(struct blx__group *group)
+{
+	uint64_t age_ms = blx__group_replica_age_ms(group);
+	uint64_t wait_ms = blx__group_commit_wait_ms(group);
+
+	return age_ms > wait_ms ? age_ms : wait_ms;
 }
 
 bool blx__group_is_past_replay(const struct blx__group *group)

@@ -415,10 +415,12 @@ static void fail_no_leader(struct blx__group *group, struct blx__request *reques
 }
 
 /* Returns whether the request can be sent again safely. A write with a session is applied
- * only once, and a joiner is known by its key; other membership changes may be applied twice. */
+ * only once, and a joiner is known by its key; other membership changes may be applied twice. A
+ * transfer that names its target is idempotent. */
 static bool may_repeat(const struct blx__request *request)
 {
-	if (!blx__request_is_write(request) || request->op == BLX__OP_JOIN) {
+	if (!blx__request_is_write(request) || request->op == BLX__OP_JOIN ||
+		(request->op == BLX__OP_TRANSFER && request->body_len > 0)) {
 		return true;
 	}
 	return request->op == BLX__OP_WRITE &&

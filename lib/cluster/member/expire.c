@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Ends a request at its deadline, and says what it was waiting for. */
 #include "cluster/group/io/disk.h"
+#include "cluster/group/io/disk_monitor.h"
 #include "cluster/group/membership/lost_key.h"
 #include "cluster/group/stats.h"
 #include "cluster/member/impl.h"
@@ -64,22 +65,25 @@ static void fail_without_quorum(struct blx__node *node, struct blx__request *req
 		full ? " are full" : "");
 }
 
-/* A write may have waited for a full disk, or for the leader that took over because of it. */
+/* A write may have waited for a voter's disk, or for the leader that took over because of it. */
 static void fail_late(struct blx__node *node, struct blx__request *request)
 {
 	const struct blx__members *members = blx__group_members(node->group);
-	const char *full = NULL;
+	char cause[BLX__NAME_LEN_MAX + 32] = "";
 
 	for (unsigned i = 0; request->op == BLX__OP_WRITE && i < members->count; i++) {
-		if (members->list[i].role == BLX__VOTER &&
-			blx__disk_is_full(node->group, members->list[i].id)) {
-			full = members->list[i].name;
+		uint64_t id = members->list[i].id;
+
+		if (members->list[i].role == BLX__VOTER && blx__disk_is_unfit(node->group, id)) {
+			(void)snprintf(cause, sizeof cause, ", and the disk of %s is %s",
+				members->list[i].name,
+				blx__disk_is_full(node->group, id)
+					? "full"
+					: blx__disk_speed_name(node->group, id));
 		}
 	}
-	blx__request_fail(request, BLX_ETIMEOUT, "timed out after %u ms: %s%s%s%s",
-		(unsigned)request->timeout_ms, why_late(node, request),
-		full != NULL ? ", and the disk of " : "", full != NULL ? full : "",
-		full != NULL ? " is full" : "");
+	blx__request_fail(request, BLX_ETIMEOUT, "timed out after %u ms: %s%s",
+		(unsigned)request->timeout_ms, why_late(node, request), cause);
 }
 
 void blx__node_expire(struct blx__desk *desk, struct blx__request *request)

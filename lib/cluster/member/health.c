@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The health of the members, as the leader sees it: the answer to BLX__OP_HEALTH. */
+#include "cluster/group/contact.h"
 #include "cluster/group/io/disk.h"
+#include "cluster/group/io/disk_monitor.h"
 #include "cluster/member/impl.h"
 #include "cluster/member/successor.h"
 #include "core/base/assert.h"
@@ -27,6 +29,7 @@ static int64_t silence_ns(const struct blx__node *node, uint64_t id)
 static bool stores_writes(const struct blx__node *node, uint64_t id)
 {
 	return !blx__disk_is_full(node->group, id) &&
+	       !blx__disk_speed_of(node->group, id).is_hung &&
 	       !blx__lagging_has(&node->lagging, node->group, id);
 }
 
@@ -39,13 +42,35 @@ static const char *health_text(int health)
 	return texts[health];
 }
 
+/* A slow disk still makes a majority. */
+static bool counts_for_majority(
+	const struct blx__node *node, const struct blx__health_limits *limits, uint64_t id)
+{
+	return blx__health_of(limits, silence_ns(node, id)) == BLX_HEALTH_HEALTHY &&
+	       stores_writes(node, id);
+}
+
 static int health_of(
 	const struct blx__node *node, const struct blx__health_limits *limits, uint64_t id)
 {
 	int health = blx__health_of(limits, silence_ns(node, id));
+	bool is_sound = stores_writes(node, id) && !blx__disk_is_impaired(node->group, id);
 
-	return health == BLX_HEALTH_HEALTHY && !stores_writes(node, id) ? BLX_HEALTH_DEGRADED
-									: health;
+	return health == BLX_HEALTH_HEALTHY && !is_sound ? BLX_HEALTH_DEGRADED : health;
+}
+
+/* Returns whether a group cannot commit, as far as this member's replicas show. */
+static bool has_stalled_group(const struct blx__node *node)
+{
+	for (unsigned i = 0; i < BLX__GROUPS_MAX; i++) {
+		const struct blx__replica *replica = blx__shards_replica(&node->shards, i);
+
+		if (replica != NULL &&
+			blx__currency_is_stalled(blx__group_currency(replica->group))) {
+			return true;
+		}
+	}
+	return false;
 }
 
 /* ---- the margin ------------------------------------------------------------------ */
@@ -77,7 +102,7 @@ static bool has_link(unsigned a, unsigned b, const void *data)
 		return blx__links_have(&node->links, node->group, id, voters->ids[b]);
 	}
 	return blx__group_member(node->group, id) != NULL &&
-	       health_of(node, voters->limits, id) == BLX_HEALTH_HEALTHY &&
+	       counts_for_majority(node, voters->limits, id) &&
 	       runs_replica(node, voters->group, id);
 }
 
@@ -132,10 +157,11 @@ static json_t *member_json(struct blx__node *node, const struct blx__member *mem
 	char name[BLX__NAME_LEN_MAX + 32];
 
 	(void)blx__group_member_name(node->group, member->id, name, sizeof name);
-	return json_pack("{s:s, s:s, s:b, s:I, s:b}", "name", name, "health", health_text(health),
-		"voter", member->role == BLX__VOTER, "heard_ms_ago",
+	return json_pack("{s:s, s:s, s:b, s:I, s:b, s:s}", "name", name, "health",
+		health_text(health), "voter", member->role == BLX__VOTER, "heard_ms_ago",
 		(json_int_t)(silence_ns(node, member->id) / BLX__NS_PER_MS), "can_leave",
-		member->role != BLX__VOTER || blx__successor_find(node, member->id) != 0);
+		member->role != BLX__VOTER || blx__successor_find(node, member->id) != 0,
+		"disk_speed", blx__disk_speed_name(node->group, member->id));
 }
 
 /* The members, the worst health among the voters, and how many more voters may fail. */
@@ -143,7 +169,9 @@ static json_t *health_json(struct blx__node *node, const struct blx__health_limi
 {
 	const struct blx__members *members = blx__group_members(node->group);
 	json_t *list = json_array();
-	int worst = BLX_HEALTH_HEALTHY;
+	bool is_stalled = has_stalled_group(node);
+	int worst = is_stalled ? BLX_HEALTH_DEGRADED : BLX_HEALTH_HEALTHY;
+	int margin = cluster_margin(node, limits);
 
 	for (unsigned i = 0; i < members->count; i++) {
 		const struct blx__member *member = &members->list[i];
@@ -155,7 +183,8 @@ static json_t *health_json(struct blx__node *node, const struct blx__health_limi
 		}
 	}
 	return json_pack("{s:s, s:s, s:i, s:o}", "leader", node->identity.name, "health",
-		health_text(worst), "quorum_margin", cluster_margin(node, limits), "members", list);
+		health_text(worst), "quorum_margin", is_stalled && margin >= 0 ? -1 : margin,
+		"members", list);
 }
 
 void blx__node_answer_health(struct blx__node *node, struct blx__request *request)

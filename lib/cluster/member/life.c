@@ -5,6 +5,7 @@
 #include "cluster/member/dir_watch.h"
 #include "cluster/member/impl.h"
 #include "cluster/member/pilot.h"
+#include "cluster/member/step_down.h"
 #include "cluster/member/refill.h"
 #include "cluster/raft/heap.h"
 #include "cluster/shard/life.h"
@@ -358,6 +359,7 @@ static void on_tick(struct blx__timer *timer)
 	blx__heard_tick(&node->heard);
 	blx__lagging_tick(&node->lagging, node->group);
 	blx__links_tick(&node->links, node->group);
+	blx__step_down_tick(node);
 	blx__modules_foreach (module, node) {
 		if (module->ops->tick != NULL) {
 			module->ops->tick(module);

@@ -48,6 +48,7 @@ static void on_peer_frame(uint64_t id, const struct blx__frame *frame, void *dat
 	}
 	switch (frame->kind) {
 	case BLX__KIND_DISK:
+	case BLX__KIND_DISK_SPEED:
 	case BLX__KIND_DIVERGED:
 		blx__group_on_frame(node->group, id, frame);
 		break;

@@ -8,6 +8,8 @@
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "cluster/member/impl.h"
+#include "cluster/group/contact.h"
+#include "cluster/group/io/disk.h"
 #include "cluster/group/own_write.h"
 #include "store/kv/path.h"
 #include "store/record/table/fields.h"
@@ -120,6 +122,15 @@ static const char *lack_of_leader(const struct blx__group *group)
 						: "it has no leader";
 }
 
+/* Full disks still take the deletes that end their trouble, so a program must get to send them. */
+static bool cannot_commit(struct blx__group *group)
+{
+	char names[256];
+
+	return blx__currency_is_stalled(blx__group_currency(group)) &&
+	       !blx__disk_majority_is_full(group, names, sizeof names);
+}
+
 static const char *find_lack(struct blx__node *node)
 {
 	const struct blx__group_info *info = blx__group_info(node->group);
@@ -127,6 +138,7 @@ static const char *find_lack(struct blx__node *node)
 			   : !blx__group_has_leader(node->group) ? lack_of_leader(node->group)
 			   : !info->caught_up              ? "it has not caught up with its leader"
 			   : node->lagging.is_own          ? "it lags behind its leader"
+			   : cannot_commit(node->group)    ? "its cluster cannot commit writes"
 			   : awaits_promotion(node->group) ? "it is not a voter yet"
 							   : NULL;
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The member's status: the answer to BLX__OP_STATUS. */
+#include "cluster/group/commit_wait.h"
 #include "cluster/group/contact.h"
+#include "cluster/group/io/disk_monitor.h"
 #include "cluster/group/stats.h"
 #include "cluster/member/impl.h"
 #include "core/base/mem.h"
@@ -104,6 +106,10 @@ static json_t *member_json(struct blx__node *node, const struct blx__member *mem
 		}
 		if (why[0] != '\0') {
 			(void)json_object_set_new(root, "dial_error", json_string(why));
+		}
+		if (self || blx__peers_connected(node->peers, member->id)) {
+			(void)json_object_set_new(root, "disk_speed",
+				json_string(blx__disk_speed_name(node->group, member->id)));
 		}
 		(void)json_object_set_new(root, "zone", zone_json(node, member->name));
 		(void)json_object_set_new(root, "pins", pins_json(&pins));
@@ -256,6 +262,8 @@ static void add_progress(struct blx__node *node, bool all, json_t *root)
 		age == UINT64_MAX ? json_null() : json_integer((json_int_t)age));
 	(void)json_object_set_new(root, "replica_age_ms",
 		replica_age == UINT64_MAX ? json_null() : json_integer((json_int_t)replica_age));
+	(void)json_object_set_new(root, "commit_wait_ms",
+		json_integer((json_int_t)blx__group_commit_wait_ms(node->group)));
 	(void)json_object_set_new(root, "time_ms", json_integer(blx__group_time_ms(node->group)));
 	(void)json_object_set_new(
 		root, "caught_up", json_boolean(blx__group_info(node->group)->caught_up));

@@ -92,7 +92,7 @@ struct blx__peers {
 	uint64_t id_max;
 	bool has_initial_keys;  /* see blx__peers_read_keys() */
 	uint32_t redial_max_ms; /* the longest pause between two dials */
-	bool idle; /* this member was removed */
+	bool idle;              /* this member was removed */
 	bool closing;
 	void (*closed_cb)(void *data);
 	void *closed_data;

@@ -45,11 +45,11 @@ struct blx__guard;
  * some of them (blx__guard_faults). Tests switch the cures off one by one to show the fault. */
 enum blx__guard_cure {
 	/* guard_lead.c */
-	BLX__CURE_OWN_TERM = 1 << 0,   /* commits entries of older terms by counting copies */
-	BLX__CURE_QUORUM = 1 << 1,     /* commits nothing while new entries keep coming */
-	BLX__CURE_SOLE_VOTER = 1 << 2, /* the only voter elects itself without a new term */
-	BLX__CURE_CONTACT = 1 << 25,   /* a leader that is cut off leads for two timeouts */
-	BLX__CURE_PAUSE = 1LL << 31,   /* a write after a pause waits for a heartbeat */
+	BLX__CURE_OWN_TERM = 1 << 0,    /* commits entries of older terms by counting copies */
+	BLX__CURE_QUORUM = 1 << 1,      /* commits nothing while new entries keep coming */
+	BLX__CURE_SOLE_VOTER = 1 << 2,  /* the only voter elects itself without a new term */
+	BLX__CURE_CONTACT = 1 << 25,    /* a leader that is cut off leads for two timeouts */
+	BLX__CURE_PAUSE = 1LL << 31,    /* a write after a pause waits for a heartbeat */
 	BLX__CURE_OWN_DISK = 1LL << 34, /* commits nothing before the leader's own disk has it */
 	/* guard_ack.c */
 	BLX__CURE_ACK = 1 << 3,        /* acknowledges entries that were never compared */
@@ -94,9 +94,16 @@ enum blx__guard_cure {
  * switches the other cures off. */
 uint64_t blx__guard_faults(void);
 
+/* What the guards of all groups of a member have in common. */
+struct blx__guard_shared {
+	size_t unstored_bytes; /* the guards count the memory of entries that wait for the disk */
+	bool stands_last;      /* in an election, this member lets all other voters try first */
+};
+
 struct blx__guard_opts {
-	struct raft *raft;     /* borrowed; call raft_init() after blx__guard_create() */
-	struct raft_io *inner; /* borrowed */
+	struct raft *raft;                /* borrowed; call raft_init() after blx__guard_create() */
+	struct raft_io *inner;            /* borrowed */
+	struct blx__guard_shared *shared; /* borrowed; may be NULL */
 
 	/* Elections of followers (guard_turn.c): how long a leader may be late before the first
 	 * voter stands, and the time from one voter to the next, which is that between two
@@ -121,6 +128,10 @@ struct blx__guard_opts {
 	bool (*admit)(void *data, unsigned n, size_t bytes, bool commands, bool frees);
 	/* Returns whether the entry only frees space. NULL: no entry does. */
 	bool (*frees)(const void *entry, size_t len);
+
+	/* Returns how long a majority of the voters needs for a sync. NULL: no time worth counting.
+	 */
+	unsigned (*sync_ms)(void *data);
 
 	/* Called after every call into raft: its role, term, leader, commit index or
 	 * configuration may have changed. May call raft_apply() and the like. May be NULL. */

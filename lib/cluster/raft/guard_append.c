@@ -29,6 +29,9 @@
 #include <stddef.h>
 #include <string.h>
 
+/* About what an entry takes in memory beside its data: in libraft, here and in the log. */
+#define ENTRY_OVERHEAD 256
+
 /* One append of the inner raft_io. It merges one or more of raft's appends. */
 struct write {
 	struct raft_io_append req;
@@ -61,12 +64,21 @@ static void write_free(struct write *write)
 	blx__free(write);
 }
 
+static size_t op_memory(const struct blx__guard_op *op)
+{
+	return op->bytes + (size_t)op->n * ENTRY_OVERHEAD;
+}
+
 static void op_complete(struct blx__guard *guard, struct blx__guard_op *op, int status)
 {
 	struct raft_io_append *append = op->append;
 
 	INVARIANT(guard->appends > 0);
 	guard->appends--;
+	if (guard->opts.shared != NULL) {
+		INVARIANT(guard->opts.shared->unstored_bytes >= op_memory(op));
+		guard->opts.shared->unstored_bytes -= op_memory(op);
+	}
 	guard->stale_write = op->term != guard->raft->current_term;
 	blx__free(op);
 	append->cb(append, status);
@@ -134,6 +146,8 @@ static void write_take(struct blx__guard *guard, struct write *write, unsigned n
 
 		memcpy(write->entries + done, op->entries, op->n * sizeof *op->entries);
 		done += op->n;
+		guard->queued_bytes -= op->bytes;
+		guard->queued_count -= op->n;
 		blx__list_push_back(&write->ops, &op->link);
 	}
 	POST(done == n);
@@ -267,6 +281,12 @@ int blx__guard_append(struct raft_io *io, struct raft_io_append *req,
 	op->term = guard->raft->current_term;
 	guard->appends++;
 	guard->stats.appends++;
+	for (unsigned i = 0; i < n; i++) {
+		op->bytes += entries[i].buf.len;
+	}
+	if (guard->opts.shared != NULL) {
+		guard->opts.shared->unstored_bytes += op_memory(op);
+	}
 	if (!guard->failed) {
 		blx__guard_check_append(guard, entries, n);
 		blx__guard_conf_append(guard, entries, n);
@@ -275,6 +295,8 @@ int blx__guard_append(struct raft_io *io, struct raft_io_append *req,
 		blx__list_push_back(&guard->kept, &op->link);
 		return 0;
 	}
+	guard->queued_bytes += op->bytes;
+	guard->queued_count += n;
 	blx__list_push_back(&guard->ops, &op->link);
 	blx__guard_disk_pump(guard);
 	return 0;
@@ -316,21 +338,8 @@ bool blx__guard_disk_idle(const struct blx__guard *guard)
 
 size_t blx__guard_queued(const struct blx__guard *guard, unsigned *ret_n)
 {
-	struct blx__list *link;
-	size_t bytes = 0;
-	unsigned i;
-
-	*ret_n = 0;
-	blx__list_foreach (link, &guard->ops) {
-		const struct blx__guard_op *op =
-			blx__container_of(link, struct blx__guard_op, link);
-
-		for (i = 0; op->kind == BLX__GUARD_APPEND && i < op->n; i++) {
-			bytes += op->entries[i].buf.len;
-			(*ret_n)++;
-		}
-	}
-	return bytes;
+	*ret_n = guard->queued_count;
+	return guard->queued_bytes;
 }
 
 bool blx__guard_stalled(const struct blx__guard *guard)
@@ -378,6 +387,8 @@ void blx__guard_disk_release(struct blx__guard *guard)
 	}
 	ops_release(guard, &guard->kept);
 	ops_release(guard, &guard->ops);
+	guard->queued_bytes = 0;
+	guard->queued_count = 0;
 	POST(guard->appends == 0); /* raft has all its requests back */
 	if (guard->put != NULL) {
 		blx__guard_put_release(guard, guard->put);

@@ -162,8 +162,7 @@ void blx__guard_check_state(struct blx__guard *guard)
 	} else if (went_back(guard)) {
 		blx__guard_fail(guard, RAFT_INVALID, "a term or an index went back");
 	} else if (raft->last_applied > raft->commit_index ||
-		   (raft->commit_index > raft_last_index(guard->raft) &&
-			   !guard->installing)) {
+		   (raft->commit_index > raft_last_index(guard->raft) && !guard->installing)) {
 		blx__guard_fail(guard, RAFT_INVALID, "committed entries are not in the log");
 	}
 	guard->seen_term = raft->current_term;

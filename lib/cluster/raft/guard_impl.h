@@ -28,6 +28,7 @@ struct blx__guard_op {
 	struct raft_io_append *append;    /* borrowed from raft until called back */
 	const struct raft_entry *entries; /* borrowed likewise */
 	unsigned n;
+	size_t bytes;     /* of their data */
 	raft_term term;   /* raft's term when it made the request */
 	raft_index index; /* truncate from here */
 	struct blx__guard_put *put;
@@ -78,14 +79,19 @@ struct blx__guard {
 		raft_term restart_term; /* in which all voters were found to have restarted; 0: none
 					 */
 		raft_time restart_ms;
-		raft_time busy_ms; /* when this member last waited for its disk */
+		raft_time busy_ms;   /* when this member last waited for its disk */
+		raft_term seen_term; /* at the last tick, and since when */
+		raft_time seen_ms;
+		bool has_led;      /* at the last tick */
 		raft_time trip_ms; /* to the farthest voter; 0: all are near */
 	} turn;
 
 	/* guard_append.c, guard_snapshot.c */
-	struct blx__list ops;       /* struct blx__guard_op, not started */
-	struct blx__list kept;      /* ops that raft gets back when it is closed */
-	struct blx__list writes;    /* struct write: appends of the inner raft_io */
+	struct blx__list ops;    /* struct blx__guard_op, not started */
+	struct blx__list kept;   /* ops that raft gets back when it is closed */
+	struct blx__list writes; /* struct write: appends of the inner raft_io */
+	size_t queued_bytes;     /* of the entries among the ops */
+	unsigned queued_count;
 	unsigned appends;           /* requests of raft that are not answered */
 	struct blx__guard_put *put; /* passed to the inner raft_io; owned */
 	bool installing;            /* from raft's snapshot_put (trailing 0) to its end */

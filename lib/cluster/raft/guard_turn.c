@@ -11,6 +11,11 @@
  * - The voters stand one after the other, in the order of the configuration, beginning after the
  *   leader. So votes do not split, although all miss the leader at the same moment. If the first
  *   one is away or its log is too short, the next one stands a heartbeat later.
+ * - A voter with a slow disk stands after all others. So does a leader that has stepped down for
+ *   lack of answers, as behind a link that loses packets. It would otherwise win half of the time.
+ * - A term and a vote are written by the candidate, and then by each voter. With slow disks that
+ *   takes longer than an election timeout, and each new term would void the votes of the last one.
+ *   So in a term without a leader, the timers first wait for those syncs.
  * - Among far voters, the next one waits two round trips if that is longer. The pre-vote and the
  *   request for its vote need one and a half to reach it.
  * - Silence begins half a heartbeat after the leader's next message was due, because a busy host
@@ -44,11 +49,17 @@
  * group/rollback.h. A member that may have promised silence before its restart keeps libraft's
  * time, because it would vote for itself.
  */
+#include "cluster/raft/conf.h"
 #include "cluster/raft/guard_impl.h"
 #include "core/base/assert.h"
 
 /* Milliseconds in which a delay of heartbeats fades by one. */
 #define LATE_FADE 1024
+
+/* The syncs of an election: at the candidate and at a voter, a pending one, the term and the vote.
+ * The wait for them has a limit, because a disk that has hung reports a long sync. */
+#define ELECTION_SYNCS 6
+#define SYNCS_WAIT_MAX 60000
 
 static raft_time now_of(const struct blx__guard *guard)
 {
@@ -89,6 +100,9 @@ static unsigned turn_of(const struct blx__guard *guard)
 		turn += server->role == RAFT_VOTER;
 	}
 	POST(turn <= conf->n);
+	if (guard->opts.shared != NULL && guard->opts.shared->stands_last) {
+		turn += blx__conf_voters(conf);
+	}
 	return turn;
 }
 
@@ -150,6 +164,36 @@ static void skip_held_up(struct blx__guard *guard, raft_time now)
 	}
 }
 
+/* Sets the timer of a member that has not heard a leader in its term. */
+static void time_election(struct blx__guard *guard, raft_time now)
+{
+	struct raft *raft = guard->raft;
+	bool has_stepped_down = guard->turn.has_led && raft->state == RAFT_FOLLOWER &&
+				guard->turn.seen_term == raft->current_term;
+	raft_time wait_ms;
+
+	guard->turn.has_led = raft->state == RAFT_LEADER;
+	if (guard->turn.seen_term != raft->current_term) {
+		guard->turn.seen_term = raft->current_term;
+		guard->turn.seen_ms = now;
+	}
+	if (guard->opts.turn_ms == 0 || raft->state == RAFT_LEADER || is_led(guard)) {
+		return;
+	}
+	if (has_stepped_down) {
+		raft->follower_state.randomized_election_timeout +=
+			guard->opts.patience_ms +
+			blx__conf_voters(&raft->configuration) * guard->opts.turn_ms;
+	}
+	wait_ms = guard->opts.sync_ms != NULL
+			  ? ELECTION_SYNCS * (raft_time)guard->opts.sync_ms(guard->opts.data)
+			  : 0;
+	if (now - guard->turn.seen_ms < (wait_ms < SYNCS_WAIT_MAX ? wait_ms : SYNCS_WAIT_MAX) &&
+		!is_restarted(guard)) {
+		raft->election_timer_start = now;
+	}
+}
+
 void blx__guard_turn_tick(struct blx__guard *guard)
 {
 	struct raft *raft = guard->raft;
@@ -157,6 +201,7 @@ void blx__guard_turn_tick(struct blx__guard *guard)
 	raft_time due;
 
 	skip_held_up(guard, now);
+	time_election(guard, now);
 	if (!is_led(guard) && !is_restarted(guard)) {
 		return;
 	}

@@ -123,7 +123,7 @@ static int see(
 	seen->zone = blx__shard_hash(zone, strlen(zone));
 	seen->is_up = blx__group_reaches(system, member->id);
 	seen->is_fit =
-		!blx__disk_is_full(system, member->id) &&
+		!blx__disk_is_unfit(system, member->id) &&
 		!blx__scheduling_bars(shards, member->id) &&
 		(is_self || blx__commit_marks_reached(&shards->leading.marks, system, member->id));
 	return 0;
@@ -201,7 +201,7 @@ static const char *why_of(const struct blx__shards *shards, unsigned group,
 		return "outranked";
 	}
 	if (verdict->reason == BLX__PREFER_UNFIT) {
-		(void)strcat(why, ", but is unreachable, lags or has a full disk");
+		(void)strcat(why, ", but is unreachable, lags, or has a full or slow disk");
 		return "unhealthy";
 	}
 	if (verdict->reason == BLX__PREFER_WAITING) {

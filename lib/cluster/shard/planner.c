@@ -107,11 +107,11 @@ static bool has_role(const struct blx__shards *shards, const struct blx__member 
 	       (member->role == BLX__LEARNER && shards->settings.has_learners);
 }
 
-/* Returns whether the member's disk is full, or has not had space for leader.stable_after since. So
- * a disk that fills and empties again and again moves leadership only once. */
+/* Returns whether the member's disk is full or slow, or was within leader.stable_after. So a disk
+ * that fails again and again moves leadership only once. */
 static bool note_full(struct blx__shards *shards, uint64_t id)
 {
-	bool is_full = blx__disk_is_full(shards->system, id);
+	bool is_full = blx__disk_is_unfit(shards->system, id);
 	size_t oldest = 0;
 	size_t i = 0;
 

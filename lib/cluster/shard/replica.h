@@ -59,6 +59,8 @@ struct blx__replica {
 		BLX__CONFIRM_ENDED
 	} confirm; /* shard/run.c */
 
+	uint64_t step_down_ns; /* the earliest time for the next transfer of member/step_down.c */
+
 	/* shard/beat.c */
 	uint64_t last_seen;  /* index of the last entry at the last tick */
 	unsigned idle_ticks; /* since that has changed, or the group was woken */

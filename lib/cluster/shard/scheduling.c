@@ -60,7 +60,7 @@ static bool can_succeed(struct blx__shards *shards, const struct blx__member *me
 	return member != NULL && member->role == BLX__VOTER &&
 	       member->id != blx__group_own_id(system) &&
 	       !blx__peers_lacks_scheduler(blx__group_info(system)->peers, member->id) &&
-	       blx__group_reaches(system, member->id) && !blx__disk_is_full(system, member->id);
+	       blx__group_reaches(system, member->id) && !blx__disk_is_unfit(system, member->id);
 }
 
 /* Returns the fit voter that has most of the log. NULL: none. */
@@ -122,7 +122,7 @@ static unsigned find_lag(const struct blx__shards *shards)
 		const struct blx__replica *replica = blx__shards_replica(shards, i);
 
 		if (replica != NULL && shards->reports[i].leader != 0 &&
-			blx__currency_is_outdated(blx__group_currency(replica->group)) &&
+			blx__currency_is_behind(blx__group_currency(replica->group)) &&
 			blx__shard_map_has_services(shards->map, i)) {
 			return i;
 		}

@@ -380,6 +380,13 @@ static bool is_outdated(const struct blx__shards *shards, unsigned group)
 	       (replica == NULL || blx__currency_is_outdated(blx__group_currency(replica->group)));
 }
 
+static bool is_behind(const struct blx__shards *shards, unsigned group)
+{
+	const struct blx__replica *replica = blx__shards_replica(shards, group);
+
+	return replica == NULL || blx__currency_is_behind(blx__group_currency(replica->group));
+}
+
 json_t *blx__shards_summary(const struct blx__shards *shards)
 {
 	const struct blx__shard_map *map = shards->map;
@@ -399,7 +406,7 @@ json_t *blx__shards_summary(const struct blx__shards *shards)
 			leaderless += leader == 0;
 			led += leader == blx__group_own_id(shards->system);
 			outdated += is_old;
-			lagging += is_old && leader != 0;
+			lagging += is_old && leader != 0 && is_behind(shards, i);
 		}
 	}
 	return json_pack("{s:I, s:i, s:i, s:i, s:i, s:i, s:b, s:i, s:i, s:I}", "map_version",

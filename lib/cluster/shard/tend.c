@@ -173,11 +173,13 @@ static bool transfer(struct blx__replica *replica, uint64_t id)
 	return blx__changes_transfer_begin(group, id) == 0;
 }
 
-/* Returns a wanted voter that could lead at once. 0: none. */
+/* Returns a wanted voter that could lead at once, and if possible one with a sound disk. 0: none.
+ */
 static uint64_t successor(struct blx__replica *replica, const struct blx__replicas *wanted)
 {
 	struct blx__group *group = replica->group;
 	const struct blx__members *members = blx__group_members(group);
+	uint64_t found = 0;
 	unsigned i;
 
 	for (i = 0; i < members->count; i++) {
@@ -185,11 +187,12 @@ static uint64_t successor(struct blx__replica *replica, const struct blx__replic
 
 		if (member->role == BLX__VOTER && member->id != blx__group_own_id(group) &&
 			(wanted == NULL || blx__replicas_have(wanted, member->id)) &&
-			has_caught_up(replica, member->id)) {
-			return member->id;
+			has_caught_up(replica, member->id) &&
+			(found == 0 || blx__disk_is_unfit(group, found))) {
+			found = member->id;
 		}
 	}
-	return 0;
+	return found;
 }
 
 /* Returns whether the wanted members all vote, and a majority of them is there. */
@@ -378,7 +381,7 @@ void blx__tend_tick(struct blx__replica *replica)
 	leader = blx__group_member(group, planned->leader);
 	if (leader != NULL && leader->id != blx__group_own_id(group) &&
 		leader->role == BLX__VOTER && keeps_up(replica, leader->id) &&
-		!blx__disk_is_full(group, leader->id) &&
+		!blx__disk_is_unfit(group, leader->id) &&
 		transfer_for_planner(replica, leader->id)) {
 		return;
 	}

@@ -14,8 +14,7 @@ static const uint64_t items[BLX__FORMAT][BLX__FORMAT_PLACES] = {
 	{0}, /* version 4: records, fields of records and an operation, and no items */
 	{0}, /* version 5: fields of records and rules for them, and no items */
 	/* version 6: fields of records and rules for them, and a longer ledger (snapshot/meta.c) */
-	{[BLX__FORMAT_SNAPSHOT] = 1 << 2},
-	{0}, /* version 7: kinds of frames, and no items */
+	{[BLX__FORMAT_SNAPSHOT] = 1 << 2}, {0}, /* version 7: kinds of frames, and no items */
 };
 
 uint32_t blx__format(void)

@@ -116,8 +116,7 @@ void blx__conn_flush(struct blx__conn *conn)
 {
 	struct blx__outbox *out = &conn->out[conn->filling];
 
-	if (conn->writing || conn->state == CLOSING || conn->state == CONNECTING ||
-		out->len == 0) {
+	if (conn->writing || conn->state == CLOSING || conn->state == CONNECTING || out->len == 0) {
 		return;
 	}
 	INVARIANT(conn->out[1 - conn->filling].len == 0); /* frames would change places */

@@ -49,6 +49,7 @@ enum blx__kind {
 	BLX__KIND_HANDOVER = 36,   /* the sender has stopped leading: leader/loop/handover.h */
 	BLX__KIND_KNOWN = 37,      /* pairs of u64 id, u64 instance: net/peers_known.c */
 	BLX__KIND_LINKS = 38,      /* u64 ids to which the sender has no link: member/links.h */
+	BLX__KIND_DISK_SPEED = 39, /* of the sender's disk: group/io/disk_speed.h */
 	BLX__KIND_LINK_FAULTS = 40 /* links that half work: member/link_faults.h */
 };
 

@@ -488,7 +488,14 @@ int blx__disk_admit(struct blx__disk *disk, size_t n, size_t bytes, enum blx__wa
 		disk->denied = bytes;
 		disk->denied_ns = blx__group_now_ns(disk->group);
 	}
-	return rv == 0 && tier != BLX__WAL_TIER_RAFT && snapshot_is_late(disk) ? BLX_EBUSY : rv;
+	if (rv == 0 && tier != BLX__WAL_TIER_RAFT &&
+		(snapshot_is_late(disk) || !blx__disk_monitor_admits(disk->group))) {
+		rv = BLX_EBUSY;
+	}
+	if (rv == BLX_EBUSY) {
+		blx__disk_monitor_note_refusal(disk->group);
+	}
+	return rv;
 }
 
 /* The rest of the last segment is reserved for entries that leaders have already sent. If

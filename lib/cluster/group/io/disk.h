@@ -154,7 +154,8 @@ uint64_t blx__disk_release_round(const struct blx__group *group);
 int blx__disk_lost(const struct blx__disk *disk, blx_error *why);
 
 /* Checks whether the log has space for n entries of that many bytes in total. Returns like
- * blx__wal_admit(); also BLX_EBUSY while the log waits for a snapshot. */
+ * blx__wal_admit(); also BLX_EBUSY while the log waits for a snapshot, or too many entries
+ * wait for the disk (disk_monitor.h). */
 int blx__disk_admit(struct blx__disk *disk, size_t n, size_t bytes, enum blx__wal_tier tier);
 
 /* ---- reports, in disk_reports.c ---- */
@@ -170,6 +171,8 @@ void blx__disk_tell_all(struct blx__disk *disk);
 enum blx__disk_level blx__disk_level_of(struct blx__group *group, uint64_t id);
 /* Returns whether that is a full disk. */
 bool blx__disk_is_full(struct blx__group *group, uint64_t id);
+/* Returns whether the member should not lead, because its disk is full, is slow or hangs. */
+bool blx__disk_is_unfit(struct blx__group *group, uint64_t id);
 
 /* ---- the leader, in disk_leader.c ---- */
 

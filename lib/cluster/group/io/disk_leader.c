@@ -39,7 +39,8 @@ bool blx__disk_hands_over(struct blx__disk *disk)
 	if (disk->transfer_ns != 0 && now - disk->transfer_ns < pause) {
 		return false; /* the last transfer failed */
 	}
-	id = blx__changes_best_voter(disk->group, blx__disk_is_full);
+	id = blx__changes_best_voter(
+		disk->group, disk->full ? blx__disk_is_full : blx__disk_is_unfit);
 	if (id == 0 || !blx__guard_may_change(group->guard) ||
 		blx__changes_transfer_begin(group, id) != 0) {
 		return false;

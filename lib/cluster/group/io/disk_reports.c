@@ -37,6 +37,11 @@ bool blx__disk_is_full(struct blx__group *group, uint64_t id)
 	return blx__disk_level_of(group, id) != BLX__DISK_OK;
 }
 
+bool blx__disk_is_unfit(struct blx__group *group, uint64_t id)
+{
+	return blx__disk_is_full(group, id) || blx__disk_is_impaired(group, id);
+}
+
 void blx__disk_on_frame(struct blx__disk *disk, uint64_t id, struct blx__reader *reader)
 {
 	enum blx__disk_level *told = told_of(disk, id);

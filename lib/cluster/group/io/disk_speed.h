@@ -24,7 +24,7 @@ struct blx__speed_report {
 	uint32_t sync_ms; /* of the last sync, or of the pending one if that is longer */
 	bool is_slow;
 	bool is_hung;
-	bool is_backlogged; /* so many entries wait for the disk that it wants no further ones */
+	bool is_backlogged; /* it wants no further entries until it has stored those that wait */
 };
 
 /* u32 sync_ms, u8 flags. Later versions may add flags and bytes. */

@@ -139,6 +139,18 @@ static struct raft_message heartbeat_of(const struct raft_message *message)
 	return heartbeat;
 }
 
+/* libraft answers entries only after it has written them, and a leader sends no heartbeats between
+ * entries. So it would take a follower with a slow disk for silent, and step down if a majority is.
+ */
+static bool is_answer_overdue(const struct blx__io *io, uint64_t last_before)
+{
+	const struct blx__group *group = io->group;
+
+	return blx__raft_stored(group->info.raft) < last_before &&
+	       blx__group_now_ns(group) - io->notices.acked_ns >=
+		       (uint64_t)group->info.opts.heartbeat_ms * BLX__NS_PER_MS / 2;
+}
+
 /* libraft 0.15 applies what a request calls committed only after it has written the request's
  * entries, and answers after that. The leader would wait for both. A heartbeat lets it apply while
  * the disk writes. Raft allows for duplicated and lost messages, so the heartbeat is safe, and so
@@ -149,6 +161,7 @@ static void deliver_entries(struct blx__io *io, struct raft_message *message, ra
 	const struct raft_append_entries *args = &heartbeat.append_entries;
 	struct blx__raft *raft = io->group->info.raft;
 	uint64_t last = blx__raft_last(raft);
+	bool is_overdue;
 
 	io->heard_term = args->term;
 	io->heard_commit = args->leader_commit;
@@ -157,12 +170,15 @@ static void deliver_entries(struct blx__io *io, struct raft_message *message, ra
 			args->prev_log_index > blx__raft_committed(raft);
 	blx__io_deliver(io, message, from);
 	io->is_notice = false;
-	if (io->closed || io->group->info.closing || blx__raft_last(raft) <= last ||
-		args->leader_commit <= blx__raft_committed(raft) ||
-		args->prev_log_index <= blx__raft_committed(raft)) {
+	if (io->closed || io->group->info.closing || blx__raft_last(raft) <= last) {
 		return;
 	}
-	io->is_answer_dropped = true;
+	is_overdue = is_answer_overdue(io, last);
+	if (!is_overdue && (args->leader_commit <= blx__raft_committed(raft) ||
+				   args->prev_log_index <= blx__raft_committed(raft))) {
+		return;
+	}
+	io->is_answer_dropped = !is_overdue;
 	blx__io_deliver(io, &heartbeat, from);
 	io->is_answer_dropped = false;
 }

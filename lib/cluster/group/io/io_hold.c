@@ -29,7 +29,8 @@ static int held_add(struct blx__io *io, uint64_t to, const struct blx__frame *fr
 	if (!blx__peers_connected(io->group->info.peers, to)) {
 		return BLX_ECONNECT;
 	}
-	/* Only a sole voter leads before its vote is durable. Its learners get the entries later. */
+	/* Only a sole voter leads before its vote is durable. Its learners get the entries later.
+	 */
 	if (io->held_count == HELD_MAX || frame->shared != NULL) {
 		return BLX_EBUSY;
 	}
@@ -47,7 +48,7 @@ static int held_add(struct blx__io *io, uint64_t to, const struct blx__frame *fr
 
 int blx__io_send_frame(struct blx__io *io, uint64_t to, const struct blx__frame *frame)
 {
-	if (io->hard_states > 0 && blx__group_frame_names_group(frame)) {
+	if (io->hard_states > 0) {
 		return held_add(io, to, frame);
 	}
 	return blx__peers_send_frame(io->group->info.peers, to, frame);

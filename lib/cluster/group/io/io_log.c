@@ -57,6 +57,7 @@ static void on_appended(struct blx__wal_req *req, int status)
 			&io->group->disk); /* the report precedes the answer to the leader */
 	}
 	outer->cb(outer, raft_status(status));
+	blx__disk_monitor_poll(io->group);
 	blx__io_pace_go(io);
 	blx__group_changed(io->group);
 }

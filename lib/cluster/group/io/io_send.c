@@ -281,26 +281,49 @@ static void on_reread(
 	encoded_drop(io);
 }
 
-/* The follower hears its leader while the disk reads. Each answer makes raft offer the entries
- * again, so only one offer in a heartbeat is passed on. */
-static int wait_for_disk(struct blx__io *io, const struct raft_message *message, unsigned first,
+/* Sends a heartbeat in place of the entries from first on, so that the follower hears its leader.
+ * Each answer makes raft offer the entries again, so only one offer in a heartbeat is passed on. */
+static int beat_instead(struct blx__io *io, const struct raft_message *message, unsigned first,
 	struct blx__flow *flow)
 {
 	uint64_t now = blx__group_now_ns(io->group);
-	int rv = 0;
 
-	if (flow->beat_ns == 0 ||
-		now - flow->beat_ns >=
+	if (flow->beat_ns != 0 &&
+		now - flow->beat_ns <
 			(uint64_t)io->group->info.opts.heartbeat_ms * BLX__NS_PER_MS) {
-		rv = send_entries(io, message, first, 0);
-		flow->beat_ns = now;
+		return 0;
 	}
+	flow->beat_ns = now;
+	return send_entries(io, message, first, 0);
+}
+
+static int wait_for_disk(struct blx__io *io, const struct raft_message *message, unsigned first,
+	struct blx__flow *flow)
+{
+	int rv = beat_instead(io, message, first, flow);
+
 	if (rv != 0) {
 		return rv; /* nothing is read for a follower that is away */
 	}
 	blx__flow_want(flow, &message->append_entries, first);
 	blx__io_reread_next(io, on_reread);
 	return BLX_EBUSY;
+}
+
+static bool is_backlogged(const struct blx__io *io, raft_id id)
+{
+	return blx__disk_speed_of(io->group, id).is_backlogged;
+}
+
+/* The follower has the entries before first in memory, or else it refuses the heartbeat. */
+static int wait_for_follower(struct blx__io *io, const struct raft_message *message, unsigned first,
+	struct blx__flow *flow)
+{
+	int rv = beat_instead(io, message, first, flow);
+
+	flow->sent = message->append_entries.prev_log_index + first;
+	flow->is_held = true;
+	return rv != 0 ? rv : BLX_EBUSY;
 }
 
 /* Sends the entries that the flow admits. BLX_EBUSY: some are held. raft then offers them again
@@ -319,6 +342,9 @@ static int send_flow(struct blx__io *io, const struct raft_message *message, str
 	flow->wanted = 0;
 	if (first == args->n_entries) {
 		return send_entries(io, message, first, 0); /* asks whether they have arrived */
+	}
+	if (is_backlogged(io, message->server_id)) {
+		return wait_for_follower(io, message, first, flow);
 	}
 	while (first < args->n_entries) {
 		unsigned count = blx__flow_fit(args, first);
@@ -344,7 +370,7 @@ static int send_flow(struct blx__io *io, const struct raft_message *message, str
 /* A near follower whose queue is much longer than all entries under way is slow or stopped. */
 static bool needs_flow(struct blx__io *io, raft_id id)
 {
-	return blx__trip_far_ns(io->group->info.peers, id) != 0 ||
+	return blx__trip_far_ns(io->group->info.peers, id) != 0 || is_backlogged(io, id) ||
 	       blx__peers_queued(io->group->info.peers, id) > SLOW_QUEUE_MIN;
 }
 

@@ -409,6 +409,7 @@ int blx__changes_transfer_begin(struct blx__group *group, uint64_t id)
 		return BLX_EBUSY;
 	}
 	blx__read_lease_bar(&group->read_lease);
+	id = id != 0 ? id : blx__changes_best_voter(group, blx__disk_is_unfit);
 	rv = blx__raft_transfer(
 		group->info.raft, id != 0 ? id : blx__changes_best_voter(group, NULL));
 	if (rv != 0) {
@@ -451,6 +452,12 @@ static void transfer_request(struct blx__changes *changes, struct blx__request *
 		}
 		if (member->id == group->info.identity->id) {
 			answer_ok(request);
+			return;
+		}
+		if (blx__disk_is_impaired(group, member->id)) {
+			blx__request_fail(request, BLX_EBUSY,
+				"%s cannot lead while its disk is %s; choose another voter", name,
+				blx__disk_speed_name(group, member->id));
 			return;
 		}
 	}

@@ -40,7 +40,7 @@ static struct blx__group_set current_groups(
 
 		if (replica != NULL && shards->catalog.sources[i].is_confirmed &&
 			!(blx__group_set_has(&groups->led, i) &&
-				blx__currency_is_outdated(blx__group_currency(replica->group)))) {
+				blx__currency_is_behind(blx__group_currency(replica->group)))) {
 			blx__group_set_add(&current, i);
 		}
 	}

@@ -16,7 +16,7 @@ static bool lags_in(const struct blx__shards *shards, unsigned number)
 		!blx__shard_map_has_services(shards->map, number)) {
 		return false;
 	}
-	return replica == NULL || (blx__currency_is_outdated(blx__group_currency(replica->group)) &&
+	return replica == NULL || (blx__currency_is_behind(blx__group_currency(replica->group)) &&
 					  !blx__shards_is_leaderless(shards, number));
 }
 
@@ -31,7 +31,7 @@ bool blx__steward_is_current(void *data)
 		}
 	}
 	return !steward->agent.shards.has_doubts &&
-	       !blx__currency_is_outdated(blx__group_currency(steward->group));
+	       !blx__currency_is_behind(blx__group_currency(steward->group));
 }
 
 const char *blx__steward_address_of(const char *node, void *data)

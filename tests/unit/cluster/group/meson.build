@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['behind', 'changes', 'flow', 'io_pace', 'join_step', 'lost_entries', 'lost_key', 'members',
-  'notices', 'proposals', 'read_lease', 'rotate_step', 'space', 'update']
+foreach name : ['behind', 'changes', 'disk_speed', 'flow', 'io_pace', 'join_step', 'lost_entries', 'lost_key',
+  'members', 'notices', 'proposals', 'read_lease', 'rotate_step', 'space', 'update']
   test('unit-group-' + name,
     executable('test-group-' + name, files('test_' + name + '.c'), kwargs: member_args),
     suite: 'unit', timeout: 120)
@@ -10,8 +10,9 @@ test('unit-group-joins',
     kwargs: member_args),
   suite: 'unit', timeout: 120)
 io_link_args = []
-foreach name : ['raft_last', 'raft_committed', 'raft_term', 'suspect', 'io_believes',
-  'peers_send_frame', 'guard_term_of', 'group_version', 'wal_append']
+foreach name : ['raft_last', 'raft_stored', 'raft_committed', 'raft_term', 'suspect',
+  'io_believes', 'peers_send_frame', 'peers_connected', 'guard_term_of',
+  'group_version', 'wal_append']
   io_link_args += '-Wl,--wrap=blx__' + name
 endforeach
 test('unit-group-io',

@@ -32,6 +32,7 @@ static struct {
 	uint64_t down;       /* a member that is not connected */
 	uint64_t matches[6]; /* by id */
 	uint64_t transferee;
+	uint64_t slow; /* a member with a slow disk */
 } world;
 
 static struct blx__request request;
@@ -41,6 +42,21 @@ static int outcome;
 static char message[BLX_ERROR_MESSAGE_SIZE];
 
 /* ---- what changes.c asks of the rest -------------------------------------------- */
+
+bool blx__disk_is_impaired(const struct blx__group *group, uint64_t id)
+{
+	return id == world.slow;
+}
+
+bool blx__disk_is_unfit(struct blx__group *group, uint64_t id)
+{
+	return id == world.slow;
+}
+
+const char *blx__disk_speed_name(const struct blx__group *group, uint64_t id)
+{
+	return id == world.slow ? "slow" : "ok";
+}
 
 static int take(blx__raft_change_cb cb, void *data)
 {
@@ -296,6 +312,21 @@ Test(changes, a_transfer_to_anyone_chooses_the_connected_voter_with_the_longest_
 	world.down = 2;
 	cr_assert_eq(blx__changes_transfer_begin(&world.group, 0), 0);
 	cr_assert_eq(world.transferee, 5);
+}
+
+Test(changes, a_transfer_to_anyone_chooses_a_slow_disk_only_if_there_is_no_other, .init = begin,
+	.fini = end)
+{
+	blx__members_add(&world.group.members, 4, BLX__VOTER, "n4", "127.0.0.1:4");
+	memcpy(world.matches, (uint64_t[]){0, 9, 9, 9, 7, 0}, sizeof world.matches);
+	world.slow = 2;
+	cr_assert_eq(blx__changes_transfer_begin(&world.group, 0), 0);
+	cr_assert_eq(world.transferee, 4);
+
+	world.transferee = 0;
+	world.down = 4;
+	cr_assert_eq(blx__changes_transfer_begin(&world.group, 0), 0);
+	cr_assert_eq(world.transferee, 2);
 }
 
 Test(changes, a_transfer_that_times_out_in_raft_may_be_applied, .init = begin, .fini = end)

@@ -16,6 +16,7 @@ static struct {
 	struct blx__env env;
 	struct blx__io *io;
 	uint64_t last;
+	uint64_t unstored; /* of the entries up to last */
 	uint64_t committed;
 	struct raft_append_entries got[4];
 	struct raft_io_send sends[4];
@@ -29,6 +30,7 @@ static struct {
 /* ---- what io.c asks of the rest ---- */
 
 uint64_t __wrap_blx__raft_last(struct blx__raft *raft);
+uint64_t __wrap_blx__raft_stored(const struct blx__raft *raft);
 uint64_t __wrap_blx__raft_committed(const struct blx__raft *raft);
 uint64_t __wrap_blx__raft_term(const struct blx__raft *raft);
 const char *__wrap_blx__suspect(const struct raft *raft, const struct raft_message *message);
@@ -43,6 +45,11 @@ bool __wrap_blx__io_believes(struct blx__io *io, const struct raft_message *mess
 uint64_t __wrap_blx__raft_last(struct blx__raft *raft)
 {
 	return world.last;
+}
+
+uint64_t __wrap_blx__raft_stored(const struct blx__raft *raft)
+{
+	return world.last - world.unstored;
 }
 
 uint64_t __wrap_blx__raft_committed(const struct blx__raft *raft)
@@ -127,9 +134,11 @@ static void begin(void)
 	world.group.info.identity = &world.identity;
 	cr_assert_eq(blx__raft_create(&world.group.info.raft), 0);
 	cr_assert_eq(blx__io_create(&world.group, &world.io), 0);
+	world.group.io = world.io;
 	world.io->recv_cb = on_recv;
 	world.io->started = true;
 	world.last = 10;
+	world.unstored = 0;
 	world.committed = 9;
 	world.got_count = 0;
 	world.answers = 0;
@@ -188,6 +197,47 @@ Test(io, a_notice_of_a_commit_gets_no_second_answer, .init = begin, .fini = end)
 	receive(11, 0, 11);
 	cr_assert_eq(world.answers, 2, "a heartbeat is answered");
 	world.group.info.opts.heartbeat_ms = 0;
+}
+
+Test(io, entries_that_queue_behind_a_slow_write_are_answered_at_once, .init = begin, .fini = end)
+{
+	world.unstored = 2;
+	receive(10, 1, 9);
+
+	cr_assert_eq(world.got_count, 2);
+	cr_assert_eq(world.got[1].n_entries, 0);
+	cr_assert_eq(world.answers, 2);
+}
+
+bool __wrap_blx__peers_connected(const void *peers, uint64_t id);
+
+bool __wrap_blx__peers_connected(const void *peers, uint64_t id)
+{
+	return true;
+}
+
+Test(io, the_frames_of_the_group_wait_until_its_vote_is_durable, .init = begin, .fini = end)
+{
+	world.io->hard_states = 1;
+	receive(10, 0, 9);
+	cr_assert_eq(blx__group_send(&world.group, LEADER, BLX__KIND_PROBE_REPLY, "x", 1), 0);
+	cr_assert_eq(world.answers, 0);
+
+	world.io->hard_states = 0;
+	blx__io_held_release(world.io, true);
+	cr_assert_eq(world.answers, 2);
+}
+
+Test(io, held_frames_are_bounded, .init = begin, .fini = end)
+{
+	unsigned count = 0;
+
+	world.io->hard_states = 1;
+	while (count < 1000 && blx__group_send(&world.group, LEADER, BLX__KIND_RAFT, "x", 1) == 0) {
+		count++;
+	}
+	cr_assert_lt(count, 1000);
+	cr_assert_eq(world.answers, 0);
 }
 
 Test(io, other_requests_reach_raft_once, .init = begin, .fini = end)
