@@ -458,7 +458,9 @@ foreach name : ['partition', 'paused-leader', 'killed-leader', 'restarted-all', 
   'watch-below-floor', 'space-returns', 'two-snapshot-files', 'killed-snapshots',
   'leave-absent', 'leave-by-autopilot', 'leave-by-force', 'leave-crashes', 'leave-given-up', 'leave-old-map',
   'full-group-leader', 'woken-follower', 'leave-last-voter', 'leave-refused', 'remove-behind-change',
-  'leave-missing-link', 'leave-overlapping', 'leave-uncommitted', 'leave-without-quorum', 'lost-source']
+  'leave-missing-link', 'leave-overlapping', 'leave-uncommitted', 'leave-without-quorum', 'lost-source',
+  'hung-leader', 'slow-leader', 'hung-majority', 'hung-follower', 'hung-behind-cut', 'slow-disks',
+  'hung-group-leader']
   test('sim-story-' + name, blixard_sim, args: ['--story', files('stories/' + name + '.story')],
     suite: 'sim')
 endforeach

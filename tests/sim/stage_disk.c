@@ -308,6 +308,39 @@ static const char *do_agree(struct sim_stage *stage, struct sim_member *member)
 	return "all that serve have the same";
 }
 
+/* What the member knows of the speed of each disk. */
+static const char *do_speeds(struct sim_stage *stage, struct sim_member *member)
+{
+	static char text[128];
+	size_t len = 0;
+
+	for (unsigned i = 0; i < stage->cluster.count; i++) {
+		len += (size_t)snprintf(text + len, sizeof text - len, "%s%c %s", i > 0 ? ", " : "",
+			'A' + i,
+			blx__disk_speed_name(
+				member->node->group, blx__group_member_id(member->node->group,
+							     stage->cluster.members[i].name)));
+	}
+	return text;
+}
+
+/* The memory of the entries that wait for the member's disk. */
+static const char *do_backlog(struct sim_stage *stage, struct sim_member *member)
+{
+	size_t mib = member->node->group->monitor.guards.unstored_bytes >> 20;
+
+	return mib == 0 ? "below 1 MiB" : mib < 34 ? "below 34 MiB" : "more";
+}
+
+static const char *do_current(struct sim_stage *stage, struct sim_member *member)
+{
+	struct blx__currency currency = blx__group_currency(member->node->group);
+
+	return blx__currency_is_behind(currency)    ? "it is behind"
+	       : blx__currency_is_stalled(currency) ? "its cluster cannot commit"
+						    : "it is current";
+}
+
 static const struct {
 	const char *verb;
 	const char *(*cb)(struct sim_stage *stage, struct sim_member *member);
@@ -317,7 +350,8 @@ static const struct {
 	{"crowd", do_crowd}, {"slow", do_slow}, {"scratch", do_scratch}, {"installs", do_installs},
 	{"overdue", do_overdue}, {"fetches", do_fetches}, {"free", do_free}, {"aside", do_aside},
 	{"recover", do_recover}, {"gather", do_gather}, {"start", do_start}, {"ready", do_ready},
-	{"unmark", do_unmark}};
+	{"unmark", do_unmark}, {"speeds", do_speeds}, {"backlog", do_backlog},
+	{"current", do_current}};
 
 const char *sim_stage_disk(struct sim_stage *stage, const char *verb, struct sim_member *member)
 {

@@ -116,6 +116,16 @@ static bool do_stall(struct sim_stage *stage, char **words)
 	return true;
 }
 
+/* sync MEMBER MS: each write to its log takes that long */
+static bool do_sync(struct sim_stage *stage, char **words)
+{
+	uint64_t ns = number_of(words[2]) * SIM_MS;
+
+	member_of(stage, words[1])->env.queues[BLX__QUEUE_DISK].pace =
+		(struct sim_pace){stage->plan.disk.low_ns + ns, stage->plan.disk.high_ns + ns};
+	return true;
+}
+
 static bool do_kill(struct sim_stage *stage, char **words)
 {
 	sim_member_end(member_of(stage, words[1]), SIM_END_KILL);
@@ -200,4 +210,4 @@ const struct sim_stage_verb sim_stage_faults[] = {{"cut", 3, do_cut}, {"mend", 1
 	{"shake", 3, do_shake}, {"stall", 3, do_stall}, {"late", 3, do_stall}, {"kill", 2, do_kill},
 	{"power", 2, do_power}, {"start", 2, do_start}, {"restart", 3, do_restart},
 	{"upgrade", 2, do_upgrade}, {"downgrade", 2, do_downgrade}, {"lose", 2, do_lose},
-	{"stop", 2, do_stop}, {0}};
+	{"stop", 2, do_stop}, {"sync", 3, do_sync}, {0}};
