@@ -9,6 +9,7 @@ test('docs-verbs', python3,
   depends: made_manual, suite: 'docs')
 test('docs-mistakes', python3, args: [files('mistakes.py'), docs_root], suite: 'docs', timeout: 120)
 test('docs-advice', python3, args: [files('advice.py'), docs_root], suite: 'docs')
+test('docs-leader', python3, args: [files('leader.py'), docs_root], suite: 'docs')
 test('docs-lifecycle', python3, args: [files('lifecycle.py'), docs_root], suite: 'docs')
 test('docs-templates', python3, args: [files('templates.py'), docs_root], suite: 'docs')
 test('docs-functions', python3,

@@ -5,6 +5,7 @@
 #include "workload/leader/decide/stay.h"
 #include "workload/host/decide/stay_host.h"
 #include "store/record/service/waiver.h"
+#include "store/record/table/owned.h"
 
 bool __real_blx__stay_awaits_host(const struct blx__scene_service *service);
 bool __wrap_blx__stay_awaits_host(const struct blx__scene_service *service);
@@ -14,40 +15,43 @@ bool __wrap_blx__stay_awaits_host(const struct blx__scene_service *service)
 	return sim_mutations.which != SIM_MUTATE_NO_WAIVER && __real_blx__stay_awaits_host(service);
 }
 
-__typeof__(blx__stay_is_settled) __real_blx__stay_is_settled, __wrap_blx__stay_is_settled;
-
-/* The fault below acts on a service that a pass would skip. */
-bool __wrap_blx__stay_is_settled(const struct blx__scene_service *service)
+static bool drops_waiver(const struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	return sim_mutations.which != SIM_MUTATE_DROP_WAIVER &&
-	       __real_blx__stay_is_settled(service);
+	BLX__CLEANUP_RECORD struct blx__service *record = NULL;
+
+	return sim_mutations.which == SIM_MUTATE_DROP_WAIVER &&
+	       blx__waiver_is_granted(service->waiver) &&
+	       blx__record_create(blx__record_of(BLX_RECORD_SERVICE),
+		       blx__tree_child(scene->tree, ":services", service->name), &record) == 0 &&
+	       !blx__waiver_is_asked(record);
 }
 
-bool __real_blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *service,
-	struct blx__moves *moves);
-bool __wrap_blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *service,
-	struct blx__moves *moves);
+__typeof__(blx__stay_state_of) __real_blx__stay_state_of, __wrap_blx__stay_state_of;
 
-bool __wrap_blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *service,
+enum blx__stay_state __wrap_blx__stay_state_of(const struct blx__scene *scene,
+	const struct blx__scene_service *service, const struct blx__scene_node *owner)
+{
+	if (sim_mutations.which == SIM_MUTATE_NO_MAINTENANCE) {
+		((struct blx__scene_service *)service)->is_suspended = false;
+	}
+	return drops_waiver(scene, service) ? BLX__STAY_IS_OUTDATED
+					    : __real_blx__stay_state_of(scene, service, owner);
+}
+
+__typeof__(blx__plan_stay) __real_blx__plan_stay, __wrap_blx__plan_stay;
+
+void __wrap_blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves)
 {
 	struct blx__hand hand;
 
-	if (sim_mutations.which == SIM_MUTATE_DROP_WAIVER &&
-		blx__waiver_is_granted(service->waiver) &&
-		blx__hand_begin(&hand, scene, service->name)) {
-		if (!blx__waiver_is_asked(hand.service)) {
-			hand.service->waiver = BLX_WAIVER_NONE;
-			hand.forgets_host = true; /* or an assertion finds it before the judges */
-			blx__hand_end(&hand, moves, NULL);
-			return true;
-		}
-		blx__hand_drop(&hand);
+	if (!drops_waiver(scene, service)) {
+		__real_blx__plan_stay(scene, service, moves);
+	} else if (blx__hand_begin(&hand, scene, service->name)) {
+		hand.service->waiver = BLX_WAIVER_NONE;
+		hand.forgets_host = true; /* or an assertion finds it before the judges */
+		blx__hand_end(&hand, moves, NULL);
 	}
-	if (sim_mutations.which == SIM_MUTATE_NO_MAINTENANCE) {
-		((struct blx__scene_service *)service)->is_suspended = false;
-	}
-	return __real_blx__plan_stay(scene, service, moves);
 }
 
 void __real_blx__agent_wish_of(const struct blx__service *service, struct blx__host_id host,

@@ -31,6 +31,11 @@
 /* How long a failed migration counts against its target. */
 #define SHUN_NS (3600 * BLX__NS_PER_S)
 
+struct leavers {
+	const struct blx__leaver *list;
+	size_t count;
+};
+
 static bool can_migrate(const struct blx__scene_service *service)
 {
 	return blx__scene_may_move(service, BLX__MOVE_PLANNED);
@@ -156,7 +161,9 @@ static void fill(const struct blx__scene *scene, const struct blx__scene_service
 	(void)snprintf(migration->reason, BLX_NAME_SIZE, "%s", reason);
 }
 
-bool blx__plan_migration(struct blx__scene *scene, struct blx__moves *moves,
+/* Plans a migration of a running service from its node to the best other one. False: no node
+ * fits, or out of memory. */
+static bool plan_migration(struct blx__scene *scene, struct blx__moves *moves,
 	const struct blx__scene_service *service, const char *reason)
 {
 	BLX__CLEANUP_FREE struct blx__migration *migration = blx__malloc(sizeof *migration);
@@ -198,18 +205,19 @@ static size_t leaving(const struct blx__scene *scene, const char *node)
 }
 
 /* Returns the service after last, ordered by priority (highest first) and then by name. */
-static const struct blx__scene_service *next_to_leave(
-	const struct blx__scene *scene, const char *node, const struct blx__scene_service *last)
+static const struct blx__scene_service *next_to_leave(const struct blx__scene *scene,
+	struct leavers leavers, const char *node, const struct blx__scene_service *last)
 {
 	const struct blx__scene_service *next = NULL;
-	const struct blx__scene_service *service;
 
-	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, true) {
+	for (size_t i = 0; i < leavers.count; i++) {
+		const struct blx__scene_service *service = leavers.list[i].service;
 		bool behind = last == NULL || service->priority < last->priority ||
 			      (service->priority == last->priority &&
 				      strcmp(service->name, last->name) > 0);
 
-		if (behind && can_migrate(service) && strcmp(service->owner, node) == 0 &&
+		if (behind && leavers.list[i].act == BLX__ACT_DRAIN &&
+			strcmp(service->owner, node) == 0 &&
 			!blx__colocation_is_migrating(scene, service) &&
 			!went_wrong(scene, service, AGAIN_AFTER_NS) &&
 			(next == NULL || service->priority > next->priority)) {
@@ -262,7 +270,7 @@ static bool will_leave(
 	return can_migrate(service) && blx__drain_obstacle(scene, service) == NULL;
 }
 
-void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves)
+static void plan_drains(struct blx__scene *scene, struct leavers leavers, struct blx__moves *moves)
 {
 	const struct blx__scene_service *service = NULL;
 	size_t i;
@@ -271,15 +279,15 @@ void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves)
 		const struct blx__scene_node *node = scene->nodes[i];
 		size_t count;
 
-		if (!node->draining || node->maintenance || node->health == BLX_HEALTH_FAILED) {
+		if (!node->draining) {
 			continue;
 		}
 		count = leaving(scene, node->name);
 		service = NULL;
 		while (count < scene->drain_parallel && !blx__moves_full(moves) &&
-			(service = next_to_leave(scene, node->name, service)) != NULL) {
+			(service = next_to_leave(scene, leavers, node->name, service)) != NULL) {
 			count += !blx__awaits_dependent(scene, service, will_leave) &&
-				 blx__plan_migration(scene, moves, service, "drain");
+				 plan_migration(scene, moves, service, "drain");
 		}
 	}
 }
@@ -332,7 +340,7 @@ static bool relocate(struct blx__scene *scene, struct blx__moves *moves,
 	struct blx__hand hand;
 
 	if (can_migrate(service)) {
-		return blx__plan_migration(scene, moves, service, "rebalance");
+		return plan_migration(scene, moves, service, "rebalance");
 	}
 	if (!blx__choose_other(scene, service, node) ||
 		!blx__hand_begin(&hand, scene, service->name)) {
@@ -345,25 +353,6 @@ static bool relocate(struct blx__scene *scene, struct blx__moves *moves,
 		"its constraints do not hold on its node: moving to another node");
 	blx__hand_end(&hand, moves, NULL);
 	return true;
-}
-
-void blx__plan_companions(struct blx__scene *scene, struct blx__moves *moves)
-{
-	size_t left = CHECKED_MAX;
-	const struct blx__scene_service *service;
-
-	BLX__FOREACH_DUE (
-		service, scene, BLX__SCENE_SERVICES, left > 0 && !blx__moves_full(moves)) {
-		const struct blx__scene_service *partner =
-			service->partner[0] != '\0' ? blx__scene_service_of(scene, service->partner)
-						    : NULL;
-
-		if (partner != NULL && partner->owner[0] != '\0' && partner->migration[0] == '\0' &&
-			strcmp(partner->owner, service->owner) != 0 &&
-			is_movable(scene, service, AGAIN_AFTER_NS)) {
-			left -= !relocate(scene, moves, service);
-		}
-	}
 }
 
 void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves)
@@ -387,28 +376,26 @@ void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves)
 	}
 }
 
-/* ---- addresses without a carrier -------------------------------------------------- */
+/* ---- the services of the table ---------------------------------------------------- */
 
-/* The owner also reports the service as not ready, which makes it due (settled.c). */
-static bool lacks_carrier(struct blx__scene *scene, const struct blx__scene_service *service)
+void blx__plan_leavers(struct blx__scene *scene, const struct blx__leaver *leavers, size_t count,
+	struct blx__moves *moves)
 {
-	const blx_place_model *model = blx__scene_model(scene);
-	const struct blx__plan_node *node =
-		model != NULL ? blx__model_node(model, service->owner) : NULL;
+	size_t left = CHECKED_MAX;
 
-	return node != NULL &&
-	       blx__model_unit_row(model, node, service->name).fault == BLX__UNIT_FAULT_NO_CARRIER;
-}
-
-void blx__plan_carriers(struct blx__scene *scene, struct blx__moves *moves)
-{
-	const struct blx__scene_service *service;
-
-	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
-		if ((service->has_address || service->has_ports) && !service->passes_check &&
-			can_migrate(service) && lacks_carrier(scene, service) &&
-			is_movable(scene, service, NO_CARRIER_WAIT_NS)) {
-			(void)blx__plan_migration(scene, moves, service, "no carrier");
+	for (size_t i = 0; i < count && !blx__moves_full(moves); i++) {
+		if (leavers[i].act == BLX__ACT_FIND_CARRIER &&
+			is_movable(scene, leavers[i].service, NO_CARRIER_WAIT_NS)) {
+			(void)plan_migration(scene, moves, leavers[i].service, "no carrier");
+		}
+	}
+	if (count > 0) {
+		plan_drains(scene, (struct leavers){leavers, count}, moves);
+	}
+	for (size_t i = 0; i < count && left > 0 && !blx__moves_full(moves); i++) {
+		if (leavers[i].act == BLX__ACT_JOIN_PARTNER &&
+			is_movable(scene, leavers[i].service, AGAIN_AFTER_NS)) {
+			left -= !relocate(scene, moves, leavers[i].service);
 		}
 	}
 }

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The deciders of the leader. In each look it asks all of them. A decider adds moves for what it
- * finds in the scene. A new decider is a file with its function, a declaration here, and a line
- * in blx__plan_all(). It visits the entries that are due, so settled.c must not call an entry
- * settled that it would act on. Pure.
+ * finds in the scene. What happens to a service is a rule of service/table.h. The other deciders
+ * are the machines of migrations, jobs, deployments, VMs and nodes, and the upkeep of records.
+ *
+ * A new decider is a file with its function, a declaration here, and a line in blx__plan_all(). It
+ * visits the entries that are due, so it must not act on a settled one (scene/settled.h). Pure.
  */
 #ifndef BLX_PLAN_DECIDERS_H
 #define BLX_PLAN_DECIDERS_H
@@ -17,8 +19,7 @@ void blx__plan_namesakes(struct blx__scene *scene, struct blx__moves *moves);
 /* Advances each migration by one step. */
 void blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves);
 
-/* Gives a place to each service that needs one, and takes the places of stopped services. Plans
- * at most one move for each service. */
+/* Takes the action of each service's rule (service/table.h): at most one move for a service. */
 void blx__plan_services(struct blx__scene *scene, struct blx__moves *moves);
 
 /* Keeps a reservation for each VM that has a node. It comes before blx__plan_vms(), so that a
@@ -28,18 +29,9 @@ void blx__plan_reservations(struct blx__scene *scene, struct blx__moves *moves);
 /* Makes the service of each VM follow its definition, and its state follow the service. */
 void blx__plan_vms(struct blx__scene *scene, struct blx__moves *moves);
 
-/* Migrates services off drained nodes. */
-void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves);
-
 /* Writes the outcome of each drain into its node's record. It comes last, because the moves of
  * other deciders depend on that record. */
 void blx__plan_drain_outcomes(struct blx__scene *scene, struct blx__moves *moves);
-
-/* Migrates services whose host has no carrier for their address, if another host fits. */
-void blx__plan_carriers(struct blx__scene *scene, struct blx__moves *moves);
-
-/* Moves each service to the node of its partner ("together-with"), whatever its state. */
-void blx__plan_companions(struct blx__scene *scene, struct blx__moves *moves);
 
 /* Moves services whose constraints no longer hold where they are, one at a time. */
 void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves);
@@ -95,9 +87,6 @@ static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *mo
 	blx__plan_reservations(scene, moves);
 	blx__plan_vms(scene, moves);
 	if (!scene->share.is_remote) { /* their limits are for the whole cluster */
-		blx__plan_carriers(scene, moves);
-		blx__plan_drain(scene, moves);
-		blx__plan_companions(scene, moves);
 		blx__plan_rebalance(scene, moves);
 		blx__plan_deployments(scene, moves);
 	}

@@ -9,6 +9,7 @@
 #include "core/base/mem.h"
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/scene/recovery.h"
+#include "workload/leader/decide/service/situation.h"
 #include "placement/reserve.h"
 #include "store/kv/path.h"
 #include "store/kv/txn_child.h"
@@ -101,10 +102,8 @@ static void settle(struct blx__scene *scene, struct blx__moves *moves)
 	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
 		const char *node = service->seen_node;
 
-		if (!service->moved && !service->shared && service->migration[0] == '\0' &&
-			service->owner[0] == '\0' && !blx__scene_has_ended(service) &&
-			node[0] != '\0' && is_abandoned(scene, node) &&
-			blx__scene_is_fenced(scene, service, node) &&
+		if (blx__service_needs_upkeep(service, BLX__UPKEEP_UNREPORTED) &&
+			is_abandoned(scene, node) && blx__scene_is_fenced(scene, service, node) &&
 			blx__hand_begin(&hand, scene, service->name)) {
 			hand.service->seen = BLX_SERVICE_STOPPED;
 			hand.service->seen_at = scene->time_ns;

@@ -5,6 +5,7 @@
 #include "core/base/time.h"
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/place/program.h"
+#include "workload/leader/decide/service/situation.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -295,16 +296,6 @@ static void update(struct blx__scene *scene, const struct blx__scene_service *se
 	blx__hand_end(&hand, moves, NULL);
 }
 
-static bool is_concerned(const struct blx__scene_service *service)
-{
-	if (service->moved || service->migration[0] != '\0') {
-		return false;
-	}
-	return service->owner[0] != '\0'
-		       ? service->gate_digest_due != 0
-		       : service->gate_token != 0 || service->wanted == BLX_SERVICE_STOPPED;
-}
-
 /* While a silent host may run the service, stay.c explains that, and would write it again. */
 static bool may_explain(struct blx__scene *scene, const struct blx__scene_service *service)
 {
@@ -325,7 +316,7 @@ void blx__plan_gates(struct blx__scene *scene, struct blx__moves *moves)
 		struct blx__why why;
 		bool has_why;
 
-		if (!is_concerned(service)) {
+		if (!blx__service_needs_upkeep(service, BLX__UPKEEP_GATES)) {
 			continue;
 		}
 		has_why = may_explain(scene, service) &&

@@ -5,8 +5,8 @@
 #include "workload/leader/decide/scene/recovery.h"
 #include "core/base/assert.h"
 #include "workload/leader/decide/gates.h"
-#include "workload/leader/decide/place/service.h"
-#include "workload/leader/decide/scene/settled.h"
+#include "workload/leader/decide/heal.h"
+#include "workload/leader/decide/service/situation.h"
 #include "store/kv/path.h"
 
 #include <string.h>
@@ -15,31 +15,6 @@
 static int state_of(const struct blx__scene_service *service)
 {
 	return service->seen == BLX_SERVICE_UNKNOWN ? BLX_SERVICE_STARTING : service->seen;
-}
-
-/* True if the record names a migration that no longer exists. The service continues from where
- * that migration left it. */
-static bool is_stray(const struct blx__scene *scene, const struct blx__scene_service *service)
-{
-	return service->migration[0] != '\0' &&
-	       !blx__scene_has_migration(scene, service->migration);
-}
-
-/* True if the service was adopted on the node where it ran, and has no token yet. */
-static bool is_adopted(const struct blx__scene_service *service)
-{
-	return service->owner[0] != '\0' && service->epoch == 0;
-}
-
-/* True if the owner was fenced, and has returned before another node got the service. */
-static bool has_returned(const struct blx__scene *scene, const struct blx__scene_service *service)
-{
-	const struct blx__scene_node *node = scene->has_fences && service->owner[0] != '\0'
-						     ? blx__scene_owner_of(scene, service)
-						     : NULL;
-
-	return node != NULL && service->lease_epoch < node->lease_epoch &&
-	       !blx__scene_node_is_lost(scene, node);
 }
 
 static bool is_misnamed(const struct blx__scene_service *service)
@@ -60,9 +35,9 @@ static bool is_misplaced(const struct blx__scene_service *service)
 	       placement->epoch != service->epoch;
 }
 
-bool blx__heal_is_settled(const struct blx__scene_service *service)
+bool blx__heal_is_due(const struct blx__scene_service *service)
 {
-	return !is_adopted(service) && !is_misnamed(service) && !is_misplaced(service);
+	return is_misnamed(service) || is_misplaced(service);
 }
 
 /* The group of a sharded service could not check its node and its unit when it was adopted. And the
@@ -106,13 +81,13 @@ static void accept(struct blx__hand *hand, enum blx__adoption adoption)
 	}
 }
 
-static void put_right(struct blx__scene *scene, const struct blx__scene_service *service,
+void blx__plan_heal(struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves)
 {
-	bool stray = is_stray(scene, service);
+	bool stray = blx__heal_is_stray(scene, service);
 	struct blx__hand hand;
 	struct blx__service *record;
-	enum blx__adoption adoption = is_adopted(service)
+	enum blx__adoption adoption = blx__heal_is_adopted(service)
 					      ? blx__gates_judge_adoption(scene, service)
 					      : BLX__ADOPTION_VALID;
 
@@ -128,9 +103,9 @@ static void put_right(struct blx__scene *scene, const struct blx__scene_service 
 		blx__service_drop_copy(record);
 		blx__hand_delete(&hand, BLX_RECORD_RESERVATION, service->name);
 	}
-	if (is_adopted(service)) {
+	if (blx__heal_is_adopted(service)) {
 		accept(&hand, adoption);
-	} else if (has_returned(scene, service)) {
+	} else if (blx__heal_has_returned(service, blx__scene_owner_of(scene, service))) {
 		blx__hand_stamp(&hand);
 	}
 	if (record->owner[0] != '\0' && record->migration[0] == '\0') {
@@ -138,17 +113,6 @@ static void put_right(struct blx__scene *scene, const struct blx__scene_service 
 	}
 	blx__hand_place(&hand);
 	blx__hand_end(&hand, moves, NULL);
-}
-
-bool blx__plan_heal(struct blx__scene *scene, const struct blx__scene_service *service,
-	struct blx__moves *moves)
-{
-	bool due = is_stray(scene, service) || is_adopted(service) || has_returned(scene, service);
-
-	if (due) {
-		put_right(scene, service, moves);
-	}
-	return due;
 }
 
 /* Removes nodes whose members were removed from the service's list "left". An operator who removes
@@ -189,11 +153,9 @@ void blx__plan_words(struct blx__scene *scene, struct blx__moves *moves)
 	const struct blx__scene_service *service;
 
 	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
-		if (blx__scene_is_managed(service) && !service->moved &&
-			service->migration[0] == '\0' &&
-			(is_misnamed(service) || is_misplaced(service))) {
-			put_right(scene, service, moves);
-		} else if (!service->moved && service->left_count > 0 &&
+		if (blx__service_needs_upkeep(service, BLX__UPKEEP_STATE)) {
+			blx__plan_heal(scene, service, moves);
+		} else if (blx__service_needs_upkeep(service, BLX__UPKEEP_LEFT) &&
 			   scene->has_member != NULL) {
 			forget_departed(scene, service, moves);
 		}
@@ -241,8 +203,7 @@ void blx__plan_outcomes(struct blx__scene *scene, struct blx__moves *moves)
 	struct blx__hand hand;
 
 	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
-		if (!scene->has_outcomes ||
-			!(service->has_outcome_due || service->blocks_reports) || service->moved ||
+		if (!blx__service_needs_upkeep(service, BLX__UPKEEP_OUTCOME) ||
 			!blx__hand_begin(&hand, scene, service->name)) {
 			continue;
 		}

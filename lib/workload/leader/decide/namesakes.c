@@ -15,6 +15,7 @@
 #include "store/record/service/waiver.h"
 #include "store/record/vm/vm_storage.h"
 #include "workload/leader/decide/deciders.h"
+#include "workload/leader/decide/service/situation.h"
 
 #include <string.h>
 
@@ -185,7 +186,8 @@ void blx__plan_namesakes(struct blx__scene *scene, struct blx__moves *moves)
 		struct blx__hand hand;
 		const char *node;
 
-		if (!service->has_replaced_host || service->moved ||
+		if (service->open_columns != 0 || service->moved ||
+			!blx__service_may_need(scene, service, BLX__ACT_FORGET_HOST) ||
 			!blx__hand_begin(&hand, scene, service->name)) {
 			continue;
 		}

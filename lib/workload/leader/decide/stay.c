@@ -80,55 +80,83 @@ static void explain(struct blx__hand *hand, bool waits)
 	}
 }
 
-bool blx__stay_is_settled(const struct blx__scene_service *service)
-{
-	return !service->is_suspended && !service->node_maintenance &&
-	       service->reason != BLX_REASON_NODE_SILENT &&
-	       service->waiver != BLX_WAIVER_HOST_OFF && !blx__stay_is_untraced(service) &&
-	       !(service->waiver == BLX_WAIVER_NONE && service->awaits_host);
-}
+/* What the record should say. */
+struct stay {
+	bool in_maintenance;
+	bool is_cut; /* by a fence agent */
+	bool is_off; /* an owner is, by an agent's or an operator's word */
+	bool grants;
+	bool waits;
+};
 
-bool blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *service,
-	struct blx__moves *moves)
+static struct stay stay_of(const struct blx__scene *scene, const struct blx__scene_service *service,
+	const struct blx__scene_node *owner)
 {
 	bool is_owned = service->owner[0] != '\0';
-	const struct blx__scene_node *node = is_owned ? blx__scene_owner_of(scene, service) : NULL;
-	bool in_maintenance =
-		is_owned ? is_in_maintenance(service, node) : service->node_maintenance;
 	bool is_cut = is_powered_off(scene, service);
-	bool is_off = is_owned && (is_cut || service->waiver == BLX_WAIVER_HOST_OFF);
-	bool grants = is_owned && grants_waiver_v5(scene, service);
-	bool lacks_waiver = grants && service->awaits_host;
-	bool waits = !is_cut && is_waiting(scene, service);
+
+	return (struct stay){.in_maintenance = is_owned ? is_in_maintenance(service, owner)
+							: service->node_maintenance,
+		.is_cut = is_cut,
+		.is_off = is_owned && (is_cut || service->waiver == BLX_WAIVER_HOST_OFF),
+		.grants = is_owned && grants_waiver_v5(scene, service),
+		.waits = !is_cut && is_waiting(scene, service)};
+}
+
+static bool is_concerned(
+	const struct blx__scene_service *service, const struct blx__scene_node *owner)
+{
+	return service->awaits_host || service->waiver != BLX_WAIVER_NONE ||
+	       service->is_suspended || service->reason == BLX_REASON_NODE_SILENT ||
+	       (owner != NULL && owner->maintenance);
+}
+
+enum blx__stay_state blx__stay_state_of(const struct blx__scene *scene,
+	const struct blx__scene_service *service, const struct blx__scene_node *owner)
+{
+	if (scene->has_waivers && is_concerned(service, owner)) {
+		struct stay stay = stay_of(scene, service, owner);
+
+		if (stay.is_cut || stay.is_off) {
+			return BLX__STAY_IS_OFF;
+		}
+		if ((stay.grants && service->awaits_host) ||
+			stay.in_maintenance != service->node_maintenance ||
+			stay.waits != (service->reason == BLX_REASON_NODE_SILENT)) {
+			return BLX__STAY_IS_OUTDATED;
+		}
+	}
+	return service->is_suspended ? BLX__STAY_IS_SUSPENDED : BLX__STAY_IS_NONE;
+}
+
+void blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *service,
+	struct blx__moves *moves)
+{
+	const struct blx__scene_node *node = blx__scene_owner_of(scene, service);
+	struct stay stay = stay_of(scene, service, node);
 	struct blx__hand hand;
 
-	if (!scene->has_waivers || (!is_cut && !is_off && !lacks_waiver &&
-					   in_maintenance == service->node_maintenance &&
-					   waits == (service->reason == BLX_REASON_NODE_SILENT))) {
-		return false;
-	}
 	if (!blx__hand_begin(&hand, scene, service->name)) {
-		return true;
+		return;
 	}
-	if (is_owned && node == NULL) {
+	if (service->owner[0] != '\0' && node == NULL) {
 		blx__hand_rely_on_view(&hand, service->owner);
 	}
-	hand.service->node_maintenance = in_maintenance;
-	if (is_cut) {
+	hand.service->node_maintenance = stay.in_maintenance;
+	if (stay.is_cut) {
 		blx__hand_rely_on(&hand, blx__scene_last_node_of(scene, service)->name);
 		hand.service->waiver = BLX_WAIVER_HOST_OFF;
 	}
 	if (blx__stay_is_untraced(service)) {
 		hand.service->waiver = BLX_WAIVER_UNTRACED;
-	} else if (is_off) {
+	} else if (stay.is_off) {
 		blx__service_revoke(
 			hand.service); /* a host that is alive after all then stops it */
-	} else if (grants && blx__waiver_is_asked(hand.service)) {
+	} else if (stay.grants && blx__waiver_is_asked(hand.service)) {
 		hand.service->waiver = BLX_WAIVER_GRANTED;
 	}
-	explain(&hand, waits);
+	explain(&hand, stay.waits);
 	blx__hand_end(&hand, moves, NULL);
-	return true;
 }
 
 void blx__plan_maintenance_end(struct blx__scene *scene, const struct blx__scene_service *service,

@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/scene/scene_index.h"
+#include "workload/leader/decide/service/situation.h"
 #include "store/kv/path.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/service/unit_of.h"
@@ -247,7 +248,7 @@ void blx__plan_uses(struct blx__scene *scene, struct blx__moves *moves)
 			}
 			k++;
 		} else if (service != NULL) {
-			if (!service->moved && !blx__scene_use_is_right(scene, service)) {
+			if (blx__service_needs_upkeep(service, BLX__UPKEEP_USE)) {
 				correct(scene, service->name, service->revision, moves);
 			}
 			i++;

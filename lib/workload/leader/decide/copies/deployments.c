@@ -6,6 +6,7 @@
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/place/vip.h"
 #include "workload/leader/decide/scene/scene_index.h"
+#include "workload/leader/decide/service/situation.h"
 #include "store/kv/path.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/table/defined.h"
@@ -247,7 +248,8 @@ static void end_orphans(struct blx__scene *scene, struct blx__moves *moves)
 	char name[BLX_NAME_SIZE] = "";
 
 	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
-		if (!blx__scene_has_deployment(service) ||
+		if (!blx__service_has_upkeep(service, BLX__UPKEEP_ORPHAN) ||
+			!blx__scene_has_deployment(service) ||
 			blx__copy_name_is_of(service->name, name)) {
 			continue;
 		}

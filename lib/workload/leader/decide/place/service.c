@@ -6,13 +6,13 @@
 #include "workload/leader/decide/place/assign.h"
 #include "workload/leader/decide/place/data.h"
 #include "workload/leader/decide/place/program.h"
-#include "workload/leader/decide/place/vip.h"
+#include "workload/leader/decide/heal.h"
 #include "workload/leader/decide/colocation/colocation.h"
 #include "workload/leader/decide/colocation/members.h"
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/gates.h"
 #include "workload/leader/decide/stay.h"
-#include "workload/leader/decide/stop_order.h"
+#include "workload/leader/decide/service/situation.h"
 #include "placement/order.h"
 #include "store/record/service/explanation.h"
 #include "store/record/service/definition.h"
@@ -198,9 +198,6 @@ static void agree_on_stop_timeout(struct blx__scene *scene,
 {
 	struct blx__hand hand;
 
-	if (blx__program_on_owner(scene, service) != BLX__DELIVERY_PRESENT) {
-		return; /* nothing stops for a program that has not come */
-	}
 	if (!service->shared) {
 		revoke(scene, service, moves, BLX_REASON_NONE, "");
 	} else if (blx__hand_begin(&hand, scene, service->name)) {
@@ -221,7 +218,7 @@ struct need {
 };
 
 struct needs {
-	struct need *list; /* owned */
+	struct need *list;
 	size_t count;
 };
 
@@ -300,133 +297,106 @@ static void place_all(struct blx__scene *scene, struct needs *needs, struct blx_
 
 /* ---- decisions ------------------------------------------------------------------ */
 
-/* True if the service fits on another node. */
-static bool has_another_place(struct blx__scene *scene, const struct blx__scene_service *service)
-{
-	char node[BLX_NAME_SIZE];
+/* What the loop over the services leaves for its end. */
+struct pending {
+	struct needs needs;
+	struct blx__leaver *leavers;
+	size_t leavers_count;
+};
 
-	return blx__choose_other(scene, service, node);
+static bool is_migration(enum blx__act act)
+{
+	return act == BLX__ACT_DRAIN || act == BLX__ACT_FIND_CARRIER ||
+	       act == BLX__ACT_JOIN_PARTNER;
 }
 
-/* A shared service may still answer on a node that only lacks its lease. It stays there, unless
- * another node can have it. The decider for deployments replaces a copy. */
-static bool keeps_answering(struct blx__scene *scene, const struct blx__scene_service *service,
-	const struct blx__scene_node *node)
+/* The leader of the system group requests all migrations, because their limits are for the whole
+ * cluster. The leader of the service's group takes each other action. */
+static bool may_act(const struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	return service->shared && service->seen == BLX_SERVICE_RUNNING &&
-	       blx__scene_node_only_lacks_lease(scene, node) &&
-	       (service->copy_digest != 0 || !has_another_place(scene, service));
-}
-
-/* A host keeps the order among the services that it has lost, so it must lose the dependents first.
- */
-static bool leaves_at_deadline(
-	struct blx__scene *scene, const struct blx__scene_service *service, const char *node)
-{
-	return strcmp(service->owner, node) == 0 && !service->is_suspended &&
-	       service->migration[0] == '\0' && blx__scene_is_managed(service);
-}
-
-static void look_at_owned(struct blx__scene *scene, const struct blx__scene_service *service,
-	struct blx__moves *moves, struct needs *needs)
-{
-	const struct blx__scene_node *node = blx__scene_owner_of(scene, service);
-	bool wanted = service->wanted == BLX_SERVICE_RUNNING;
-	char detail[BLX__DETAIL_MAX];
-
-	PRE(service->migration[0] == '\0'); /* otherwise the migration decides */
-
-	if (!wanted) {
-		/* Also if the service is down, because its node may just be restarting it. */
-		revoke(scene, service, moves, BLX_REASON_NONE, "");
-	} else if (blx__stay_concerns(service, node) && blx__plan_stay(scene, service, moves)) {
-		return;
-	} else if (service->owner_is_barred && node != NULL && !node->is_lost) {
-		revoke(scene, service, moves, BLX_REASON_NONE,
-			"its node does not have the current copy of its data");
-	} else if (service->is_suspended) {
-		if (service->needs_agreement) {
-			agree_on_stop_timeout(scene, service, moves);
-		}
-	} else if (node == NULL || (node->is_lost && !keeps_answering(scene, service, node))) {
-		if (service->is_unfenced) { /* no lease ends that copy, so a first start follows */
-			revoke(scene, service, moves, BLX_REASON_NONE, "");
-		} else if (blx__scene_is_fenced(scene, service, service->owner)) {
-			needs_add(needs, service, service->owner, service->owner);
-		}
-	} else if (node->shutting_down) {
-		revoke(scene, service, moves, BLX_REASON_NODE_DRAINED, "its host shuts down");
-	} else if (service->is_vip && blx__vip_why_leave(scene, service) != NULL) {
-		revoke(scene, service, moves, BLX_REASON_NONE, blx__vip_why_leave(scene, service));
-	} else if (service->seen == BLX_SERVICE_FAILED && blx__scene_fails_too_often(service) &&
-		   has_another_place(scene, service)) {
-		revoke(scene, service, moves, BLX_REASON_FAILED_TOO_OFTEN,
-			"failed too often: moving to another node");
-	} else if (blx__gates_owner_lacks_port(scene, service, detail) &&
-		   has_another_place(scene, service)) {
-		revoke(scene, service, moves, BLX_REASON_UNIT_UNAVAILABLE, detail);
-	} else if (blx__gates_owner_lacks_unit(scene, service) &&
-		   has_another_place(scene, service)) {
-		revoke(scene, service, moves, BLX_REASON_UNIT_UNAVAILABLE,
-			"its node cannot run the unit: moving to another node");
-	} else if (blx__program_keeps_down(scene, service) && has_another_place(scene, service)) {
-		revoke(scene, service, moves, BLX_REASON_NONE,
-			"its node has not fetched the program: moving to another node");
-	} else if (node->draining && blx__scene_is_down(service) &&
-		   has_another_place(scene, service)) {
-		revoke(scene, service, moves, BLX_REASON_NODE_DRAINED, "its node is drained");
-	} else if (node->draining && node->drain_deadline != 0 &&
-		   scene->time_ns >= node->drain_deadline &&
-		   !blx__awaits_dependent(scene, service, leaves_at_deadline)) {
-		revoke(scene, service, moves, BLX_REASON_NODE_DRAINED,
-			"the deadline of the node's drain has passed: stopped, waiting for another "
-			"node");
-	} else if (service->needs_agreement) {
-		agree_on_stop_timeout(scene, service, moves);
+	if (!service->is_foreign) {
+		return !service->moved;
 	}
+	return !scene->share.is_remote &&
+	       (blx__service_may_need(scene, service, BLX__ACT_DRAIN) ||
+		       blx__service_may_need(scene, service, BLX__ACT_FIND_CARRIER) ||
+		       blx__service_may_need(scene, service, BLX__ACT_JOIN_PARTNER));
 }
 
-static void look_at(struct blx__scene *scene, const struct blx__scene_service *service,
-	struct blx__moves *moves, struct needs *needs)
+static void act(struct blx__scene *scene, const struct blx__scene_service *service,
+	struct blx__moves *moves, struct pending *pending)
 {
-	if (service->owner[0] != '\0') {
-		look_at_owned(scene, service, moves, needs);
-	} else if (!blx__scene_is_clear(scene, service)) {
-		if (blx__stay_concerns(service, NULL)) {
-			(void)blx__plan_stay(scene, service, moves);
-		}
-	} else if (service->wanted == BLX_SERVICE_STOPPED) {
-		if ((!blx__scene_is_retired(service) || blx__scene_is_stranded(service)) &&
-			blx__scene_has_stopped(scene, service)) {
-			retire(scene, service, moves);
-		}
-	} else if (service->node_maintenance) {
+	char detail[BLX__DETAIL_MAX];
+	const struct blx__service_rule *rule = blx__service_rule_of(scene, service, detail);
+
+	if (is_migration(rule->act) ? scene->share.is_remote : service->is_foreign) {
+		return;
+	}
+	switch (rule->act) {
+	case BLX__ACT_ADOPT:
+	case BLX__ACT_REPAIR:
+		blx__plan_heal(scene, service, moves);
+		break;
+	case BLX__ACT_UPDATE_STAY:
+	case BLX__ACT_END_WAIVER:
+		blx__plan_stay(scene, service, moves);
+		break;
+	case BLX__ACT_END_MAINTENANCE:
 		blx__plan_maintenance_end(scene, service, moves);
-	} else if (!(service->vm &&
-			   service->reason == BLX_REASON_NO_ADDRESS) && /* deployment/copy.c */
-		   blx__gates_are_confirmed(scene, service) &&
-		   blx__data_is_located(scene, service, moves)) {
-		needs_add(needs, service, NULL,
+		break;
+	case BLX__ACT_LOCATE_DATA:
+		(void)blx__data_is_located(scene, service, moves);
+		break;
+	case BLX__ACT_PLACE:
+		needs_add(&pending->needs, service, NULL,
 			blx__scene_fails_too_often(service) ? service->seen_node : NULL);
+		break;
+	case BLX__ACT_FAIL_OVER:
+		needs_add(&pending->needs, service, service->owner, service->owner);
+		break;
+	case BLX__ACT_REVOKE:
+		revoke(scene, service, moves, rule->reason,
+			rule->detail != NULL ? rule->detail : detail);
+		break;
+	case BLX__ACT_RETIRE:
+		retire(scene, service, moves);
+		break;
+	case BLX__ACT_AGREE:
+		agree_on_stop_timeout(scene, service, moves);
+		break;
+	case BLX__ACT_DRAIN:
+	case BLX__ACT_FIND_CARRIER:
+	case BLX__ACT_JOIN_PARTNER:
+		pending->leavers[pending->leavers_count++] =
+			(struct blx__leaver){service, rule->act};
+		break;
+	case BLX__ACT_FORGET_HOST: /* blx__plan_namesakes(), which precedes migrations and jobs */
+	case BLX__ACT_REST:
+	case BLX__ACT_WAIT:
+		break;
+	case BLX__ACT_IMPOSSIBLE:
+	case BLX__ACT_COUNT:
+		IMPOSSIBLE("a rule without an action");
 	}
 }
 
 void blx__plan_services(struct blx__scene *scene, struct blx__moves *moves)
 {
 	size_t count = scene->rolls[BLX__SCENE_SERVICES].due_count;
-	struct needs needs = {.list = blx__calloc(count + 1, sizeof *needs.list)};
+	BLX__CLEANUP_FREE struct need *needs = blx__malloc((count + 1) * sizeof *needs);
+	BLX__CLEANUP_FREE struct blx__leaver *leavers = blx__malloc((count + 1) * sizeof *leavers);
+	struct pending pending = {.needs.list = needs, .leavers = leavers};
 	const struct blx__scene_service *service;
 
-	if (needs.list == NULL) {
+	if (needs == NULL || leavers == NULL) {
 		return;
 	}
 	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
-		if (blx__scene_is_managed(service) && !service->moved &&
-			!blx__plan_heal(scene, service, moves) && service->migration[0] == '\0') {
-			look_at(scene, service, moves, &needs);
+		if (may_act(scene, service)) {
+			act(scene, service, moves, &pending);
 		}
 	}
-	INVARIANT(needs.count <= count);
-	place_all(scene, &needs, moves);
-	blx__free(needs.list);
+	INVARIANT(pending.needs.count + pending.leavers_count <= count);
+	place_all(scene, &pending.needs, moves);
+	blx__plan_leavers(scene, leavers, pending.leavers_count, moves);
 }

@@ -4,6 +4,7 @@
 #include "store/record/deployment/vip.h"
 #include "workload/leader/decide/scene/scene_entries.h"
 #include "workload/leader/decide/scene/settled.h"
+#include "workload/leader/decide/service/situation.h"
 
 /* ---- what depends on a record ---------------------------------------------------- */
 
@@ -206,8 +207,9 @@ int blx__queue_take_changes(struct blx__scene *scene, const struct blx__tree *tr
 
 static void wake_for_share(struct blx__scene *scene)
 {
-	uint64_t now = (uint64_t)scene->share.version << 3 | (uint64_t)scene->has_outcomes << 2 |
-		       (uint64_t)scene->has_use_ports << 1 | scene->has_unit_reports;
+	uint64_t now = (uint64_t)scene->share.version << 4 | (uint64_t)scene->has_waivers << 3 |
+		       (uint64_t)scene->has_outcomes << 2 | (uint64_t)scene->has_use_ports << 1 |
+		       scene->has_unit_reports;
 
 	for (size_t i = 0; now != scene->settled_under && i < BLX__SCENE_ROLLS; i++) {
 		blx__roll_wake_all(&scene->rolls[i]);
@@ -263,28 +265,35 @@ static void wake_for_calendars(struct blx__scene *scene)
 	}
 }
 
+static void wake_reported(struct blx__scene *scene, const char *name)
+{
+	struct blx__scene_service *service = wake_named(scene, BLX__SCENE_SERVICES, name);
+
+	if (service != NULL && service->owner[0] == '\0' && service->migration[0] == '\0' &&
+		service->wanted == BLX_SERVICE_STOPPED) {
+		service->upkeep |= 1U << BLX__UPKEEP_GATES;
+	}
+}
+
 /* A service is due for as long as some host reports that it runs the unit without having the
  * service (gates.h). Updating the model in each pass also spares a later pass a backlog. */
 static void add_reported(struct blx__scene *scene)
 {
-	const blx_place_model *model = blx__scene_model(scene);
+	const blx_place_model *model = scene->services_count > 0 ? blx__scene_model(scene) : NULL;
 
-	if (model == NULL) {
-		blx__queue_fill(scene);
-	} else if (model->active_reports > 0) {
-		for (size_t i = 0; i < model->nodes_count; i++) {
-			const struct blx__plan_units *units =
-				blx__model_units(model, &model->nodes[i]);
+	if (model == NULL || model->active_reports == 0) {
+		return;
+	}
+	for (size_t i = 0; i < model->nodes_count; i++) {
+		const struct blx__plan_units *units = blx__model_units(model, &model->nodes[i]);
 
-			for (size_t k = 0; units != NULL && k < units->count; k++) {
-				if (units->rows[k].active) {
-					(void)wake_named(
-						scene, BLX__SCENE_SERVICES, units->rows[k].service);
-				}
+		for (size_t k = 0; units != NULL && k < units->count; k++) {
+			if (units->rows[k].active) {
+				wake_reported(scene, units->rows[k].service);
 			}
 		}
-		blx__roll_settle(&scene->rolls[BLX__SCENE_SERVICES], NULL, NULL);
 	}
+	blx__roll_settle(&scene->rolls[BLX__SCENE_SERVICES], NULL, NULL);
 }
 
 /* ---- a pass ---------------------------------------------------------------------- */
@@ -302,6 +311,7 @@ static void reset_service(struct blx__scene *scene, struct blx__scene_service *s
 	}
 	service->moved = service->is_foreign;
 	service->is_planned = false;
+	blx__service_classify(scene, service);
 }
 
 static bool try_settle(void *entry, void *data)
@@ -327,9 +337,7 @@ void blx__queue_refresh(struct blx__scene *scene)
 	for (; change.roll < BLX__SCENE_ROLLS; change.roll++) {
 		blx__roll_settle(&scene->rolls[change.roll], try_settle, &change);
 	}
-	if (scene->services_count > 0) {
-		add_reported(scene);
-	}
+	add_reported(scene);
 }
 
 void blx__queue_fill(struct blx__scene *scene)
@@ -338,6 +346,10 @@ void blx__queue_fill(struct blx__scene *scene)
 		blx__roll_wake_all(&scene->rolls[i]);
 		blx__roll_settle(&scene->rolls[i], NULL, NULL);
 	}
+	for (size_t i = 0; i < scene->services_count; i++) {
+		blx__service_classify(scene, scene->services[i]);
+	}
+	add_reported(scene);
 	for (size_t i = 0; i < scene->deployments_count; i++) {
 		scene->deployments[i]->copies_digest = 0;
 	}

@@ -19,6 +19,7 @@
 void blx__scene_init(struct blx__scene *scene, struct blx__waits *waits)
 {
 	*scene = (struct blx__scene){.waits = waits};
+	blx__rule_index_init(&scene->rule_index);
 }
 
 void blx__scene_finish(struct blx__scene *scene)

@@ -12,6 +12,7 @@
 #include "core/base/table.h"
 #include "workload/leader/decide/health.h"
 #include "workload/leader/decide/scene/roll.h"
+#include "workload/leader/decide/service/table.h"
 #include "workload/leader/decide/waits.h"
 #include "placement/model.h"
 #include "placement/order.h"
@@ -42,6 +43,10 @@ enum blx__scene_index {
 struct blx__scene_service {
 	char name[BLX_NAME_SIZE];
 	uint64_t revision;
+	/* These three are from service/situation.h, as of the last pass in which it was due. */
+	struct blx__rule_set rules; /* that may cover it */
+	uint16_t open_columns;      /* has the bit 1 << column for each that decides among them */
+	uint8_t upkeep;             /* has the bit 1 << upkeep for each enum blx__upkeep */
 	int state;
 	int wanted;
 	int seen;
@@ -366,10 +371,10 @@ struct blx__scene {
 	/* The services behind the last one that this look has placed. 0 if one before it has found
 	 * no node, because such attempts make each look slow. */
 	size_t backlog;
+	struct blx__rule_index rule_index;
 	struct blx__scene_gates gates;
 	struct blx__scene_recovery recovery;
 	int64_t margin_ns;
-	bool has_fences;  /* some node has a lease_epoch */
 	bool has_agents;  /* some node has a fence agent */
 	bool has_taken;   /* some node is taken, or has a chain */
 	bool has_leavers; /* some node has an open drain, or is gone */

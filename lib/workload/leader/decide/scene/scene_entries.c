@@ -200,8 +200,7 @@ static bool is_unusual(const void *entry)
 {
 	const struct blx__scene_node *node = entry;
 
-	return node->lease_epoch != 0 || blx__scene_has_open_drain(node) || node->gone ||
-	       node->power.digest != 0;
+	return blx__scene_has_open_drain(node) || node->gone || node->power.digest != 0;
 }
 
 static struct blx__scene_power power_of(const struct blx__host *record)

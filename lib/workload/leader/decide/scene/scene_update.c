@@ -20,7 +20,6 @@ static void forget(struct blx__scene *scene)
 	scene->has_model = false;
 	scene->backlog = 0;
 	scene->gates.is_known = false;
-	scene->has_fences = false;
 	scene->has_agents = false;
 	scene->has_leavers = false;
 	if (!scene->has_taken && scene->rolls[BLX__SCENE_NODES].counted == 0) {
@@ -32,7 +31,6 @@ static void forget(struct blx__scene *scene)
 
 		node->taken = false;
 		node->chain = (struct blx__scene_chain){.length = 0};
-		scene->has_fences = scene->has_fences || node->lease_epoch != 0;
 		scene->has_agents = scene->has_agents || node->power.digest != 0;
 		scene->has_leavers =
 			scene->has_leavers || blx__scene_has_open_drain(node) || node->gone;

@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workload/leader/decide/scene/settled.h"
 
-#include "workload/leader/decide/place/assign.h"
-#include "workload/leader/decide/place/vip.h"
-#include "workload/leader/decide/scene/scene_index.h"
-#include "workload/leader/decide/stay.h"
-
-#include <string.h>
+#include "workload/leader/decide/service/situation.h"
 
 bool blx__scene_node_is_steady(const struct blx__scene *scene, const struct blx__scene_node *node)
 {
@@ -15,61 +10,7 @@ bool blx__scene_node_is_steady(const struct blx__scene *scene, const struct blx_
 		       blx__lapse_is_silent(scene, node));
 }
 
-/* ---- services -------------------------------------------------------------------- */
-
-static bool is_with_partner(
-	const struct blx__scene *scene, const struct blx__scene_service *service)
-{
-	const struct blx__scene_service *partner =
-		service->partner[0] != '\0' ? blx__scene_service_of(scene, service->partner) : NULL;
-
-	return partner == NULL || strcmp(partner->owner, service->owner) == 0;
-}
-
-/* The service starts or runs, and the next step is that of its host. */
-static bool owned_is_settled(
-	const struct blx__scene *scene, const struct blx__scene_service *service)
-{
-	const struct blx__scene_node *node = blx__scene_owner_of(scene, service);
-
-	return service->wanted == BLX_SERVICE_RUNNING && node != NULL && node->is_steady &&
-	       service->lease_epoch >= node->lease_epoch && service->seen != BLX_SERVICE_FAILED &&
-	       !service->needs_agreement && !service->owner_is_barred &&
-	       service->facts.cause != BLX__BECAUSE_FETCHING &&
-	       strcmp(service->seen_node, service->owner) == 0 && blx__heal_is_settled(service) &&
-	       blx__stay_is_settled(service) &&
-	       (!(service->has_address || service->has_ports) || service->passes_check) &&
-	       (!service->is_vip || blx__vip_has_ready_copy(scene, service)) &&
-	       is_with_partner(scene, service);
-}
-
-/* The service has stopped as requested, or the cluster does not run it. */
-static bool unowned_is_settled(const struct blx__scene_service *service)
-{
-	if (!blx__scene_is_managed(service)) {
-		return blx__scene_is_down(service);
-	}
-	return service->wanted == BLX_SERVICE_STOPPED && blx__scene_is_retired(service) &&
-	       !blx__scene_is_stranded(service) && service->reason != BLX_REASON_UNIT_ACTIVE &&
-	       service->reason != BLX_REASON_GATE_PENDING && blx__heal_is_settled(service) &&
-	       !blx__stay_is_untraced(service);
-}
-
-static bool service_is_settled(
-	const struct blx__scene *scene, const struct blx__scene_service *service)
-{
-	return (service->owner[0] != '\0' ? owned_is_settled(scene, service)
-					  : unowned_is_settled(service)) &&
-	       service->migration[0] == '\0' && service->left_count == 0 &&
-	       !service->has_replaced_host && service->gate_digest_due == 0 &&
-	       !((service->has_outcome_due || service->blocks_reports) && scene->has_outcomes) &&
-	       blx__scene_use_is_right(scene, service) &&
-	       (!service->vm || blx__scene_vm_of(scene, service->name) != NULL) &&
-	       (!blx__scene_has_deployment(service) ||
-		       blx__scene_deployment_of(scene, service) != NULL);
-}
-
-/* ---- the records beside them ----------------------------------------------------- */
+/* ---- the records beside services ------------------------------------------------- */
 
 static bool placement_is_settled(
 	const struct blx__scene *scene, const struct blx__scene_placement *placement)
@@ -106,7 +47,7 @@ bool blx__scene_is_settled(
 
 	switch (roll) {
 	case BLX__SCENE_SERVICES:
-		return service_is_settled(scene, entry);
+		return blx__service_is_settled(entry);
 	case BLX__SCENE_PLACEMENTS:
 		return placement_is_settled(scene, entry);
 	case BLX__SCENE_USES: /* a wrong use makes its service due */

@@ -3,7 +3,7 @@
  * Says which entries a pass may skip. An entry is settled if no decider would act on it or note
  * anything in it, however much time passes. A wrong "no" only costs a visit. A wrong "yes" loses a
  * decision, and so does a verdict that reads something for which queue.c does not wake the entry.
- * Pure.
+ * For a service, its rule says so (service/table.h). Pure.
  */
 #ifndef BLX_PLAN_SETTLED_H
 #define BLX_PLAN_SETTLED_H
@@ -18,8 +18,6 @@ bool blx__scene_node_is_steady(const struct blx__scene *scene, const struct blx_
 
 /* ---- the parts of the verdicts that single deciders give ---- */
 
-/* The record and the placement agree with the owner and the reported state (heal.c). */
-bool blx__heal_is_settled(const struct blx__scene_service *service);
 /* The node has not renewed its lease for the shortest fence (lapse.c). */
 bool blx__lapse_is_silent(const struct blx__scene *scene, const struct blx__scene_node *node);
 

@@ -23,6 +23,7 @@
 #include "workload/leader/decide/vm/claims.h"
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/gates.h"
+#include "workload/leader/decide/service/situation.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/table/fields.h"
 #include "store/record/service/health_check.h"
@@ -382,7 +383,7 @@ void blx__plan_vms(struct blx__scene *scene, struct blx__moves *moves)
 		}
 	}
 	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
-		if (service->vm && !service->moved &&
+		if (service->vm && blx__service_needs_upkeep(service, BLX__UPKEEP_ORPHAN) &&
 			blx__scene_vm_of(scene, service->name) == NULL && has_step(&step)) {
 			if (step_begin(step, scene, service->name)) {
 				remove_service(step, moves);
