@@ -156,6 +156,11 @@ static bool has_version(char **args)
 	return blx__group_version(group) == strtoul(args[0], NULL, 10);
 }
 
+static bool has_newest_version(char **args)
+{
+	return blx__group_version(blx__node_group(hosts[0].member->node)) == blx__format();
+}
+
 static bool is_ready_only_running(char **args)
 {
 	return count_processes() == 1 || !is_ready();
@@ -216,6 +221,7 @@ static const struct {
 	{"web runs on the other machine", has_process_on_twin},
 	{"web has its first process", has_started_once},
 	{"the member of * has ended", has_ended_member},
+	{"the cluster has the newest version", has_newest_version},
 	{"the cluster version is *", has_version},
 	{"* leads", leads},
 };
