@@ -51,11 +51,22 @@ const char *status_text(const json_t *status, const char *key)
 	return text != NULL ? text : "";
 }
 
-static void print_link_faults(const json_t *faults)
+/* Prints the disks and links that half work. */
+static void print_faults(const json_t *status)
 {
 	const char *gap = "\n";
 
-	FOREACH_ITEM (fault, faults) {
+	FOREACH_ITEM (member, json_object_get(status, "members")) {
+		if (status_is(member, "disk_speed", "hung") ||
+			status_is(member, "disk_speed", "slow")) {
+			printf("%sthe disk of %s %s\n", gap, status_text(member, "name"),
+				status_is(member, "disk_speed", "hung")
+					? "hangs"
+					: "is much slower than those of a majority");
+			gap = "";
+		}
+	}
+	FOREACH_ITEM (fault, json_object_get(status, "link_faults")) {
 		printf("%s", gap);
 		out_fill(fault, "the link from {from} to {to} ");
 		out_fill(
@@ -91,7 +102,7 @@ void status_print_members(const struct ctx *ctx, const json_t *status)
 		table.hides_last &= status_number(member, "round_trip_us") < FAR_US;
 	}
 	out_table_print(&table);
-	print_link_faults(json_object_get(status, "link_faults"));
+	print_faults(status);
 }
 
 void status_print_stalls(const struct ctx *ctx, const json_t *status)

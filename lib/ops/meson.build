@@ -20,7 +20,7 @@ ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 
   'doctor/findings_pending.c', 'doctor/findings_stay.c', 'doctor/findings_storage.c',
   'doctor/findings_colocation.c', 'doctor/findings_site.c', 'doctor/host_lacks.c',
   'doctor/findings_ports.c', 'doctor/findings_unfenceable.c', 'doctor/findings_replaced.c',
-  'doctor/findings_late_writes.c', 'doctor/findings_links.c',
+  'doctor/findings_late_writes.c', 'doctor/findings_links.c', 'doctor/findings_disks.c',
   'doctor/findings_units.c', 'doctor/overview.c', 'doctor/report.c', 'doctor/scrape.c', 'doctor/survey.c',
   'doctor/findings_record.c', 'doctor/sieve.c', 'doctor/summary.c', 'doctor/survey_site.c',
   'doctor/findings_serving.c', 'doctor/reach.c', 'doctor/sources.c', 'doctor/unmet.c')

@@ -146,7 +146,7 @@ nothing_is_lost() {
 is_clean() {
 	host_on 1 status >"$dir/status" || [ $? = 1 ] || return
 	grep -E '^services +.* 0 migrating' "$dir/status" &&
-		! grep -E '^(warning|critical) ' "$dir/status" | grep -v 'the disk of n. is slow'
+		! grep -E '^(warning|critical) ' "$dir/status" | grep -Ev 'the disk of n. (is|has been) slow'
 }
 await_clean() { soon 60 is_clean || fail "$(host_on 1 doctor; host_on 1 status)"; }
 

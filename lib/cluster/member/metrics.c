@@ -157,6 +157,9 @@ static void add_all(struct blx__node *node, struct blx__metrics *out)
 	blx__shards_metrics(&node->shards, out);
 	blx__regions_metrics(&node->regions, out);
 	blx__group_metrics(node->group, out);
+	blx__metric_gauge(out, "log_last_sync_seconds",
+		blx__wal_last_sync_ns(blx__group_info(node->group)->wal),
+		"Time of the last write to the log that has ended.");
 	blx__integrity_metrics(&node->integrity, out);
 	blx__echoes_metrics(node->peers, out);
 	add_time(node, out);

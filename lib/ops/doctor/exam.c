@@ -8,8 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define REMEDY_SIZE 1024
-#define SVC_SET     "\"blixard svc set NAME"
+#define REMEDY_SIZE  1024
+#define SVC_SET      "\"blixard svc set NAME"
+#define AFTER_COMMIT "This ends when the cluster commits again."
 
 /* A word in capitals is one of struct subject, or else stands for the operator's choice.
  * tests/docs/advice.py checks the commands. */
@@ -21,6 +22,9 @@ static const struct {
 				"an empty data directory."},
 	[NO_LEADER] = {"no-leader", "It must reach a majority of the voters. Only if they do not "
 				    "run, and are lost for good, see \"blixard recover --help\"."},
+	[NO_COMMIT] = {"no-commit", "A majority of the voters must store each write. Repair their "
+				    "disks, or their links "
+				    "to the leader. Until then, no service starts or moves."},
 	[UNREACHABLE] = {"unreachable",
 		"Check its host, its log, its release and the network. Only if it does not run, "
 		"and is lost for good: \"blixard cluster remove NODE\"."},
@@ -29,6 +33,8 @@ static const struct {
 	[QUORUM] = {"quorum",
 		"Stop no voter until the missing voters or links are back, or until there are "
 		"three voters."},
+	[QUORUM_DISKS] = {"quorum",
+		"Stop no voter with a sound disk until the others store writes again."},
 	[GROUP_LEADER] = {"group-leader",
 		"Start its members. If they are lost for good, remove them with --force. Then stop "
 		"one that is left, and run \"blixard recover --group GROUP\" there as its user. "
@@ -71,6 +77,10 @@ static const struct {
 	[OUTDATED] = {"outdated",
 		"Ask a member that hears the leader. Check this member's disk, its "
 		"log, and its network to the other voters."},
+	[OUTDATED_DISK] = {"outdated",
+		"Its disk holds it back. Ask another member: what this one says of services and "
+		"nodes is as old as its replica."},
+	[OUTDATED_NO_COMMIT] = {"outdated", AFTER_COMMIT},
 	[CLOCK] = {"clock", "Synchronize the clocks (\"timedatectl\"). Tokens, certificates and "
 			    "times in records depend on them."},
 	[CLUSTER_TIME] = {"cluster-time",
@@ -90,10 +100,15 @@ static const struct {
 		"Free space on the disk of its data directory. The member continues by itself."},
 	[DISK_FILLS] = {"disk-fills",
 		"Find out what grows. A member needs about six times the size of the store."},
-	[DISK_SLOW] = {"disk-slow", "Give the data directory a faster disk, or one of its own. "
-				    "\"blixard check perf --disk-only\" measures it there."},
+	[DISK_SLOW] = {"disk-slow",
+		"Give the data directory a faster disk, or one of its own. "
+		"\"blixard check perf --disk-only --data-dir DIRECTORY\" measures it there."},
 	[DISK_HANGS] = {"disk-hangs",
-		"See \"dmesg\" on its host. If it leads, try \"blixard cluster transfer\"."},
+		"See \"dmesg\" on its host. The member continues when the write ends. If it leads, "
+		"it hands over by itself, provided that a majority has sound disks."},
+	[DISK_HANGS_AT_OLD_LEADER] = {"disk-hangs",
+		"See \"dmesg\" on its host. A leader of its release does not hand over by itself: "
+		"run \"blixard cluster transfer\"."},
 	[DISK_WENT_BACK] = {"disk-went-back",
 		"Never restore a data directory. Once a leader has sent it the writes again, a "
 		"restart ends this finding. If no member has them, restarts accept their loss, and "
@@ -147,6 +162,12 @@ static const struct {
 				      "and that of blixard-agentd."},
 	[LEASE_DISK_FULL] = {"host-lease",
 		"Free space on the disk of its data directory. It then gets a lease by itself."},
+	[LEASE_DISK_SLOW] = {"host-lease", "Its disk holds its replica back. While the disk is "
+					   "slow, its services can stay down "
+					   "without a failover. To move them, run \"blixard "
+					   "failover NODE\" at another member, "
+					   "and \"blixard node undrain NODE\" after the repair."},
+	[LEASE_NO_COMMIT] = {"host-lease", AFTER_COMMIT},
 	[LEASE_LAG] = {"host-lease", "Its replica must catch up. Check its disk, its log and the "
 				     "network to the leader."},
 	[LEASE_CLONE] = {"host-lease", "Its disk went back. If the host is a clone, switch it off. "
@@ -155,6 +176,11 @@ static const struct {
 					  "again, run \"blixard node undrain NODE\"."},
 	[NODE] = {"node", "Check that host. Its services move to other nodes, unless their data or "
 			  "their definition keeps them there. \"blixard ls\" shows what is down."},
+	[NODE_DEGRADED] = {"node",
+		"Check that host. Its services move only once it has asked for no lease for "
+		"health.failed_after, so a host that comes and goes keeps them. \"blixard failover "
+		"NODE\" at another member moves those that may move. \"blixard ls\" shows what is "
+		"down."},
 	[NODE_GONE] = {"node",
 		"Wait for the fence. If a service stays or was in maintenance, make sure that the "
 		"removed host is off, and run \"blixard node confirm-off NODE\". Until its "

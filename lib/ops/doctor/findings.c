@@ -5,6 +5,7 @@
 #include "ops/doctor/findings_backup.h"
 #include "ops/doctor/findings_colocation.h"
 #include "ops/doctor/findings_copies.h"
+#include "ops/doctor/findings_disks.h"
 #include "ops/doctor/findings_dns.h"
 #include "ops/doctor/findings_failover.h"
 #include "ops/doctor/findings_fitness.h"
@@ -42,8 +43,6 @@
 /* Limits. data/prometheus/alerts.yml has the same ones. */
 #define LEADER_CHANGES_MAX     3
 #define CLOCK_OFFSET_MAX_S     1.0
-#define SYNC_MAX_S             0.01
-#define WAITING_MAX_S          2.0
 #define FULL_WITHIN_S          (24 * 3600.0)
 #define CERTIFICATE_MIN_S      (14 * 24 * 3600.0)
 #define QUOTA_PART_MAX         0.9
@@ -153,6 +152,7 @@ static void check_quorum(struct exam *exam)
 	const json_t *members = json_object_get(exam->status, "members");
 	unsigned voters = 0;
 	unsigned reached = 0;
+	unsigned hung = 0;
 	int margin = blx__reach_margin(exam, NULL);
 	size_t i;
 
@@ -162,6 +162,8 @@ static void check_quorum(struct exam *exam)
 
 		voters += is(member, "role", "voter");
 		reached += is(member, "role", "voter") && why == NULL;
+		hung += is(member, "role", "voter") && why == NULL &&
+			blx__disk_hangs(exam, blx__field_string(member, "name"));
 		if (has_diverged(exam, blx__field_string(member, "name"))) {
 			blx__exam_add(exam, CRITICAL, DIVERGED,
 				"%s has stopped, because its replica has diverged",
@@ -179,6 +181,10 @@ static void check_quorum(struct exam *exam)
 	} else if (reached <= voters / 2) {
 		blx__exam_add(exam, CRITICAL, NO_LEADER, "%s reaches only %u of %u voters",
 			exam->own, reached, voters);
+	} else if (voters > 1 && margin <= 0 && hung > 0) {
+		blx__exam_add(exam, WARNING, QUORUM_DISKS,
+			"%u of %u voters answer and store writes: the cluster %s", reached - hung,
+			voters, margin < 0 ? "needs more" : "cannot lose another one");
 	} else if (voters > 1 && margin <= 0) {
 		blx__exam_add(exam, WARNING, QUORUM,
 			"%u of %u voters answer%s: the cluster cannot lose another one", reached,
@@ -318,6 +324,7 @@ static void check_cluster(struct exam *exam)
 	double election_s = blx__scrape_value(own, "election_timeout_seconds");
 	size_t i;
 
+	blx__findings_check_commit(exam);
 	blx__findings_check_replica(exam);
 	blx__findings_check_link_faults(exam);
 	check_quorum(exam);
@@ -353,8 +360,6 @@ static void check_disk(struct exam *exam, const char *name, const json_t *scrape
 	double free_bytes = blx__scrape_value(scrape, "disk_free_bytes");
 	double window_s = blx__scrape_value(scrape, "recent_window_seconds");
 	double used = blx__scrape_value(scrape, "recent_disk_used_bytes");
-	double waiting_s = blx__scrape_value(scrape, "log_waiting_seconds");
-	double sync_s = blx__scrape_value(scrape, "recent_log_sync_p99_seconds");
 
 	if (blx__scrape_value(scrape, "disk_is_full") > 0) {
 		blx__exam_add(exam, CRITICAL, DISK_FULL,
@@ -366,15 +371,6 @@ static void check_disk(struct exam *exam, const char *name, const json_t *scrape
 		blx__exam_add(exam, WARNING, DISK_FILLS,
 			"the disk of %s will be full in %.1f h, at the rate of the last %.0f min",
 			name, free_bytes * window_s / used / 3600, minutes_of(scrape));
-	}
-	if (waiting_s > WAITING_MAX_S) {
-		blx__exam_add(exam, CRITICAL, DISK_HANGS,
-			"the disk of %s hangs: a write has not ended for %.0f s", name, waiting_s);
-	} else if (sync_s > SYNC_MAX_S) {
-		blx__exam_add(exam, WARNING, DISK_SLOW,
-			"the disk of %s is slow: the 99th percentile of its syncs is up to %.0f "
-			"ms, and should be below %.0f",
-			name, sync_s * 1000, SYNC_MAX_S * 1000);
 	}
 }
 
@@ -422,8 +418,11 @@ static void check_security(struct exam *exam, const char *name, const json_t *sc
 }
 
 /* Chooses the remedy for a host without a lease. */
-static enum check lease_check_of(const json_t *node, const json_t *scrape, bool has_leader)
+static enum check lease_check_of(const struct exam *exam, const char *name, const json_t *scrape)
 {
+	const json_t *node = json_object_get(json_object_get(exam->survey, "nodes"), name);
+	bool has_leader = !is(exam->status, "leader", "");
+
 	if (json_is_true(json_object_get(node, "evicted")) &&
 		!json_is_true(json_object_get(node, "gone"))) {
 		return LEASE_GIVEN_UP;
@@ -433,6 +432,12 @@ static enum check lease_check_of(const json_t *node, const json_t *scrape, bool 
 	}
 	if (has_leader && blx__scrape_value(scrape, "disk_went_back") > 0) {
 		return LEASE_CLONE;
+	}
+	if (has_leader && blx__commit_is_stalled(exam)) {
+		return LEASE_NO_COMMIT;
+	}
+	if (has_leader && blx__disk_holds_back(exam, name)) {
+		return LEASE_DISK_SLOW;
 	}
 	return has_leader && blx__scrape_value(scrape, "replica_is_outdated") > 0 ? LEASE_LAG
 										  : HOST_LEASE;
@@ -454,14 +459,13 @@ static void check_progress(struct exam *exam, const char *name, const json_t *sc
 	} else if (leader[0] != '\0' && blx__scrape_value(scrape, "is_caught_up") < 1) {
 		blx__exam_add(exam, WARNING, LAG, "%s has not caught up since its start", name);
 	} else if (leader[0] != '\0' && strcmp(name, exam->own) != 0 &&
+		   !blx__commit_is_stalled(exam) &&
 		   blx__scrape_value(scrape, "replica_is_outdated") > 0) {
 		blx__exam_add(exam, WARNING, LAG,
 			"the replica of %s is outdated, so it answers no DNS queries", name);
 	}
 	if (blx__scrape_value(scrape, "host_lease_left_seconds") <= 0) {
-		const json_t *node = json_object_get(json_object_get(exam->survey, "nodes"), name);
-
-		blx__exam_add(exam, CRITICAL, lease_check_of(node, scrape, leader[0] != '\0'),
+		blx__exam_add(exam, CRITICAL, lease_check_of(exam, name, scrape),
 			"%s has no host lease: it cannot run exclusive services", name);
 	}
 }
@@ -584,8 +588,9 @@ static void check_node(struct exam *exam, const char *name, const json_t *node)
 	} else if (is(node, "health", "Degraded") || is(node, "health", "Failed")) {
 		const char *fault = blx__field_string(node, "lease_fault");
 
-		blx__exam_add(exam, WARNING, NODE, "the node %s is %s since %s: %s", name,
-			blx__field_string(node, "health"), blx__field_string(node, "timestamp"),
+		blx__exam_add(exam, WARNING, is(node, "health", "Failed") ? NODE : NODE_DEGRADED,
+			"the node %s is %s since %s: %s", name, blx__field_string(node, "health"),
+			blx__field_string(node, "timestamp"),
 			fault[0] != '\0' ? fault : "the leader does not hear it");
 	} else if (blx__field_number(node, "lagging_group") > 0) {
 		blx__exam_add(exam, WARNING, LAG,
@@ -725,6 +730,7 @@ json_t *blx__findings_of(const json_t *survey)
 			"%s was removed from the cluster, but still runs", exam.own);
 	} else {
 		check_cluster(&exam);
+		blx__findings_check_disk_speeds(&exam);
 		check_each(&exam, "metrics", check_member);
 		blx__findings_check_hosts(&exam);
 		blx__findings_check_lists(&exam);

@@ -2,6 +2,7 @@
 #include "ops/doctor/findings_serving.h"
 
 #include "ops/base/json.h"
+#include "ops/doctor/findings_disks.h"
 #include "ops/doctor/findings_units.h"
 
 /* data/prometheus/alerts.yml has the same limit. */
@@ -18,15 +19,18 @@ static bool has(const json_t *object, const char *key)
 void blx__findings_check_replica(struct exam *exam)
 {
 	const json_t *age = json_object_get(exam->survey, "outdated_ms");
+	enum check check = blx__commit_is_stalled(exam)            ? OUTDATED_NO_COMMIT
+			   : blx__disk_holds_back(exam, exam->own) ? OUTDATED_DISK
+								   : OUTDATED;
 
 	if (json_is_integer(age)) {
-		blx__exam_add(exam, CRITICAL, OUTDATED,
+		blx__exam_add(exam, CRITICAL, check,
 			"the replica of %s has been outdated for %.0f s: it cannot confirm that "
 			"any "
 			"service is ready",
 			exam->own, json_number_value(age) / 1000);
 	} else if (age != NULL) {
-		blx__exam_add(exam, CRITICAL, OUTDATED,
+		blx__exam_add(exam, CRITICAL, check,
 			"the replica of %s has been outdated since its start: it may even lack "
 			"services",
 			exam->own);
@@ -60,6 +64,8 @@ static void report_down(struct exam *exam, const char *name, const json_t *servi
 	const char *cause = blx__field_string(service, "cause");
 	bool runs = blx__field_is(service, "state", "Running");
 	bool is_own_report = runs && !has_sick_node(exam, service);
+	bool may_have_moved = json_object_get(exam->survey, "outdated_ms") != NULL &&
+			      !blx__commit_is_stalled(exam);
 
 	if (blx__field_is(service, "reason", "NoPlace") &&
 		json_object_get(service, "unmet") != NULL) {
@@ -78,8 +84,9 @@ static void report_down(struct exam *exam, const char *name, const json_t *servi
 	} else {
 		blx__exam_add(exam, severity_of(service),
 			blx__field_is(service, "reason", "NoPlace") ? PLACE : SERVICE,
-			"the service %s does not %s%s%s: %s", name, runs ? "serve" : "run",
-			node[0] != '\0' ? " on " : "", node, cause);
+			"the service %s does not %s%s%s: %s%s", name, runs ? "serve" : "run",
+			node[0] != '\0' ? " on " : "", node, cause,
+			may_have_moved ? "; it may have moved since this replica was current" : "");
 	}
 }
 

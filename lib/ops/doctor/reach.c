@@ -3,6 +3,7 @@
 
 #include "core/base/margin.h"
 #include "ops/base/json.h"
+#include "ops/doctor/findings_disks.h"
 #include "ops/doctor/findings_links.h"
 #include "ops/doctor/scrape.h"
 
@@ -64,7 +65,8 @@ static bool has_link(unsigned a, unsigned b, const void *data)
 	const json_t *other = voter_at(voters, b);
 
 	if (a == b) {
-		return one != NULL && blx__reach_absence(voters->exam, one) == NULL;
+		return one != NULL && blx__reach_absence(voters->exam, one) == NULL &&
+		       !blx__disk_hangs(voters->exam, blx__field_string(one, "name"));
 	}
 	return !lacks_link(voters->exam, one, other) && !lacks_link(voters->exam, other, one);
 }

@@ -284,8 +284,6 @@ Test(findings, a_metric_beyond_its_limit_is_found_and_one_within_is_not)
 		{"a", "is_caught_up 0", "lag"},
 		{"b", "snapshot_fetches_in_a_row 2", ""},
 		{"b", "snapshot_fetches_in_a_row 3", "lag"},
-		{"b", "log_waiting_seconds 1", ""},
-		{"b", "log_waiting_seconds 3", "disk-hangs!"},
 		{"b", "backup_age_seconds 7260\nblixard_backup_interval_seconds 3600", ""},
 		{"b", "backup_age_seconds 7261\nblixard_backup_interval_seconds 3600", "backup"},
 		{"b", "backup_is_failing 1", "backup"},
@@ -810,6 +808,77 @@ static void assert_says(json_t *survey, const char *text)
 	cr_assert_str_eq(blx__field_string(json_array_get(findings, 0), "text"), text);
 	json_decref(findings);
 	json_decref(survey);
+}
+
+Test(findings, a_slow_disk_is_told_from_one_that_hangs)
+{
+	static const char *const cases[][2] = {
+		{"log_waiting_seconds 1", ""},
+		{"log_waiting_seconds 3", "disk-hangs! quorum"},
+		{"log_waiting_seconds 3\nblixard_log_last_sync_seconds 4", "disk-slow!"},
+		{"log_waiting_seconds 9\nblixard_log_last_sync_seconds 4", "disk-hangs! quorum"},
+		{"log_last_sync_seconds 4", "disk-slow!"},
+		{"log_last_sync_seconds 0.2", ""},
+		{"log_last_sync_seconds 0.2\nblixard_disk_is_slow 1", "disk-slow"},
+		{"log_last_sync_seconds 0.001\nblixard_disk_is_slow 1", ""},
+	};
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		assert_finds(survey_with("b", cases[i][0], "{}"), cases[i][1]);
+	}
+}
+
+#define SLOW "log_last_sync_seconds 4\nblixard_disk_is_slow 1"
+#define HUNG "log_waiting_seconds 9\nblixard_disk_is_slow 1"
+
+Test(findings, no_move_is_promised_for_the_services_of_a_host_with_a_slow_disk)
+{
+	assert_advises(survey_with("b", SLOW "\nblixard_host_lease_left_seconds 0", "{}"),
+		"host-lease", "run \"blixard failover b\" at another member");
+	assert_advises(survey_with("b", SLOW, "{'nodes': {'b': {'health': 'Degraded'}}}"), "node",
+		"a host that comes and goes keeps them");
+	assert_advises(survey_with("b", SLOW, "{'nodes': {'b': {'health': 'Failed'}}}"), "node",
+		"Its services move to other nodes");
+}
+
+Test(findings, a_transfer_is_advised_only_if_the_leader_does_not_hand_over_by_itself)
+{
+	assert_advises(survey_with("a", HUNG, "{}"), "disk-hangs", "it hands over by itself");
+	assert_advises(survey_with("a", "log_waiting_seconds 9", "{}"), "disk-hangs",
+		"blixard cluster transfer");
+}
+
+Test(findings, an_outdated_replica_has_the_remedy_for_its_cause)
+{
+	assert_advises(survey_with("a", SLOW, "{'outdated_ms': 9000}"), "outdated",
+		"Its disk holds it back. Ask another member");
+	assert_advises(survey_with("b", SLOW, "{'outdated_ms': 9000}"), "outdated",
+		"Ask a member that hears the leader");
+	assert_advises(
+		survey_with("a", HUNG, "{'outdated_ms': 9000, 'status': {'commit_wait_ms': 9000}}"),
+		"outdated", "when the cluster commits again");
+}
+
+Test(findings, a_cluster_that_has_a_leader_and_cannot_commit_is_critical)
+{
+	assert_finds(survey_with("", "", "{'status': {'commit_wait_ms': 1500}}"), "");
+	assert_finds(
+		survey_with("b", "replica_is_outdated 1", "{'status': {'commit_wait_ms': 2500}}"),
+		"no-commit!");
+	assert_finds(survey_with("", "", "{'status': {'commit_wait_ms': 2500, 'leader': null}}"),
+		"no-leader!");
+}
+
+Test(findings, the_status_names_the_disk_of_a_member_whose_metrics_are_missing)
+{
+	json_t *survey = survey_with("", "", "{}");
+	json_t *members = json_object_get(json_object_get(survey, "status"), "members");
+
+	cr_assert_eq(json_object_del(json_object_get(survey, "metrics"), "b"), 0);
+	json_object_set_new(json_array_get(members, 1), "disk_speed", json_string("slow"));
+	assert_finds(json_incref(survey), "disk-slow");
+	json_object_set_new(json_array_get(members, 1), "disk_speed", json_string("hung"));
+	assert_finds(survey, "disk-hangs! quorum");
 }
 
 #define LOSS(from, to, percent)                                                                    \
