@@ -60,6 +60,12 @@ foreach name : alone + ['managers', 'overtime', 'doctor_hosts', 'forged', 'drain
     suite: name in ['page', 'managers', 'overtime', 'doctor_hosts'] ? ['live', 'all'] : 'live',
     is_parallel: name not in alone, timeout: 240)
 endforeach
+slow_disk = shared_module('slow-disk', files('rig/slow_disk.c'), dependencies: cc.find_library('dl', required: false))
+live_env.set('SLOW_DISK_LIBRARY', slow_disk.full_path())
+if get_option('b_sanitize') == 'none' # their run-time library must be the first that is loaded
+  test('live-doctor_disks', find_program('doctor_disks.sh'), env: live_env,
+    depends: [blixard_exe, helper_exe, slow_disk], suite: ['live', 'all'], timeout: 600)
+endif
 foreach name, args : {'vm_volumes': [], 'vm_volumes-all': ['all']}
   test('live-' + name, find_program('vm_volumes.sh'), args: args,
     env: {'BLIXARD': blixard_exe.full_path(), 'BLIXARD_HELPER': helper_exe.full_path(),
