@@ -79,8 +79,8 @@ static int data_survey(struct data *data)
 			(int)blx__data_content(&data->dir), "noauto", data->dir.is_noauto));
 }
 
-/* See units/data_gate.h. Without a request the gate checks nothing, but one with a former id would
- * refuse each start. stamp NULL: the gate judges as for a first start. */
+/* See units/data_gate.h. A request with a former id would refuse each start, so it must not stay.
+ * stamp NULL: the gate judges as for a first start. */
 static void leave_request(const struct data *data, json_t *stamp)
 {
 	const struct blx__data_claim *claim = &data->claim;

@@ -10,8 +10,8 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 own=$dir/own shared=$dir/shared
 mkdir -p "$own" "$shared" "$dir/server/real/db" "$dir"/disk{1,2,3}/db
 printf 'unit *.service\ndata %s/db unit=own.service\ndata %s/*\n' "$own" "$shared" >"$dir/units.list"
-echo 'data /run/late/db' >>"$dir/units.list"
-mkdir -p "$dir/late/db"
+printf 'data %s\n' /run/late/db "$dir/early/db" >>"$dir/units.list"
+mkdir -p "$dir/late/db" "$dir/early/db"
 
 host_unit() { # I
 	local name
@@ -22,6 +22,8 @@ host_unit() { # I
 		printf '[Service]\nUser=nobody\nRestart=on-failure\nExecStart=/bin/sh -c "%s"\n' \
 			"echo h$1 >>$dir/$name/db/starts; exec sleep infinity" >"$dir/h$1/units/$name.service"
 	done
+	printf '[Service]\nRestart=on-failure\nExecStart=/bin/sh -c "%s"\n' \
+		"echo h$1 >>$dir/early/db/starts; exec sleep infinity" >"$dir/h$1/units/early.service"
 	printf '%s\n' '[Service]' 'ExecStart=/bin/sleep infinity' >"$dir/h$1/units/late.service"
 	printf '%s\n' '[Service]' Type=oneshot RemainAfterExit=yes ExecStart=/bin/true >"$dir/h$1/units/role.service"
 	printf '%s\n' '[Mount]' "What=$dir/late" Where=/run/late Type=none Options=bind,nofail \
@@ -188,6 +190,22 @@ until_true 20 has_stamp
 [ "$(main_pid 2 late)" = "$pid" ] || fail "the unit was restarted"
 b svc stop late --wait
 ! is_active run-late.mount || fail "the mount of the data has outlasted the stop"
+
+echo "-- systemd does not restart a unit whose declared directory has never passed the check"
+b svc define early --data none --stop-timeout 1s
+b svc start early --node n2 --wait
+until_true 10 has_started "$dir/early" h2
+echo '{"id": 7, "serial": 1, "service": "other", "node": "n1", "state": "current"}' >"$dir/early/db/.blixard-data"
+b svc set early --data "$dir/early/db"
+refused early "has other data"
+host_in 2 systemctl kill -s KILL early.service
+is_refused() { is early seen Failed && is early reason NoData; }
+is_decided() { is_refused || ! has_started "$dir/early" h2; }
+until_true 20 is_decided
+started "$dir/early" h2
+b svc data early --accept n2 </dev/null
+until_true 30 has_started "$dir/early" "h2 h2"
+b svc stop early --wait
 
 echo "-- a service that stays keeps its parts without a lease, also across a crash"
 b svc set late --parts role.service --without-quorum stay

@@ -34,7 +34,7 @@ bool sim_data_helper_admits(const struct sim_unit *unit)
 	struct sim_dataset *set = sim_dataset_of(unit->manager->copies, unit->number);
 	struct blx__data_claim claim;
 
-	if (!unit->parts.has_data || !set->hosts[member->number].has_request) {
+	if (!unit->parts.has_data) {
 		return true;
 	}
 	claim = (struct blx__data_claim){.service = set->name,
@@ -56,7 +56,6 @@ static void note_stamp(struct sim_data_order *order, const struct fake_dir *dir)
 	sim_dataset_touch(set, dir);
 	sim_data_faults_aim(set->all, order->helper->member);
 	set->hosts[host].checked = *stamp;
-	set->hosts[host].has_request = true;
 	set->hosts[host].is_inherited = false;
 	if (order->call->claim.is_accepted) {
 		unsigned slot = set->hosts[host].acceptances_count++ % SIM_ACCEPTANCES;
@@ -82,7 +81,6 @@ static void check(struct sim_data_order *order)
 	} else if (call->verb == BLX__DATA_CLOSE && call->claim.stamp.id == 0 &&
 		   call->result.refusal == BLX__DATA_PASSES) {
 		order->set->hosts[member->number].checked = call->claim.stamp;
-		order->set->hosts[member->number].has_request = true;
 	}
 	if (call->verb != BLX__DATA_SURVEY) {
 		sim_tell(member->env.world, member->name, "  %s: stamp %lld %s%s", order->set->name,

@@ -59,7 +59,6 @@ struct sim_acceptance {
 struct sim_dataset_host {
 	bool is_unmounted;
 	uint64_t refused_ns; /* when its helper last refused or failed a start; 0: not since one */
-	bool has_request;    /* its gate checks the directory */
 	struct blx__data_stamp checked;  /* what its gate expects; id 0: no stamp */
 	struct blx__data_stamp prepared; /* what the record had at its PREPARE */
 	bool is_prepared;

@@ -80,8 +80,8 @@ static int permit_grant(
 	return rv != 0 ? rv : blx__file_replace(path, "", 0, error);
 }
 
-int blx__permit_grant(
-	const char *run_dir, enum blx__permit permit, const char *unit, blx_error *error)
+int blx__permit_grant(const char *run_dir, enum blx__permit permit, const char *unit,
+	const char *content, blx_error *error)
 {
 	char path[BLX__START_PERMIT_PATH_SIZE];
 	int rv;
@@ -89,7 +89,7 @@ int blx__permit_grant(
 	blx__permit_path(run_dir, permit, "", path);
 	rv = blx__dir_make(path, error);
 	blx__permit_path(run_dir, permit, unit, path);
-	return rv != 0 ? rv : blx__file_replace(path, "", 0, error);
+	return rv != 0 ? rv : blx__file_replace(path, content, strlen(content), error);
 }
 
 int blx__start_permits_grant(const char *run_dir, const struct blx__hold *hold, blx_error *error)

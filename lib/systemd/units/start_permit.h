@@ -36,7 +36,7 @@ int blx__start_permits_restore(const char *run_dir, blx_error *error);
 enum blx__permit {
 	BLX__PERMIT_START, /* the one above */
 	BLX__PERMIT_PARTS, /* a condition of its parts, which cannot be bound to the guard */
-	BLX__PERMIT_DATA   /* a condition of the unit: its data has been checked */
+	BLX__PERMIT_DATA   /* a condition of the unit: its data is checked (data_gate.h) */
 };
 
 void blx__permit_path(const char *run_dir, enum blx__permit permit, const char *unit,
@@ -45,8 +45,8 @@ void blx__permit_path(const char *run_dir, enum blx__permit permit, const char *
 const char *blx__permit_unit_of(const char *path, enum blx__permit permit);
 
 bool blx__permit_exists(const char *run_dir, enum blx__permit permit, const char *unit);
-int blx__permit_grant(
-	const char *run_dir, enum blx__permit permit, const char *unit, blx_error *error);
+int blx__permit_grant(const char *run_dir, enum blx__permit permit, const char *unit,
+	const char *content, blx_error *error);
 void blx__permit_revoke(const char *run_dir, enum blx__permit permit, const char *unit);
 
 /* The guard ends. Revokes the two further permits of each unit that does not stay. */

@@ -2,6 +2,7 @@
 #include "systemd/units/parts/gate.h"
 
 #include "core/base/assert.h"
+#include "systemd/units/data_gate.h"
 #include "systemd/units/guard/limit.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/parts.h"
@@ -105,13 +106,24 @@ static void part_gate(struct blx__parts_gate *gate, const struct blx__parts_scan
 	}
 }
 
+static void unit_declare(struct blx__parts_gate *gate, bool has_data)
+{
+	blx_error error = BLX_ERROR_INIT;
+
+	note_result(gate,
+		blx__data_gate_declare(gate->manager->owner->run_dir, gate->unit, has_data, &error),
+		&error);
+}
+
 static void unit_bind(struct blx__parts_gate *gate, const struct blx__parts_scan *scan)
 {
+	bool has_data = scan->wanted->data_kind != BLX__DATA_NONE;
 	struct blx__buf text;
 
+	unit_declare(gate, has_data);
 	blx__buf_init(&text);
-	blx__parts_binding_text(gate->manager->owner->run_dir, gate->unit, &scan->list,
-		scan->wanted->data_kind != BLX__DATA_NONE, &text);
+	blx__parts_binding_text(
+		gate->manager->owner->run_dir, gate->unit, &scan->list, has_data, &text);
 	file_change(gate, gate->unit, BLX__PARTS_DROP_IN, &text);
 }
 
@@ -125,6 +137,7 @@ static void changes_begin(struct blx__parts_gate *gate)
 
 static void unit_unbind(struct blx__parts_gate *gate)
 {
+	unit_declare(gate, false);
 	file_change(gate, gate->unit, BLX__PARTS_DROP_IN, NULL);
 	file_change(gate, gate->unit, BLX__PARTS_INDEX, NULL);
 }

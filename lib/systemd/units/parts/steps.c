@@ -5,6 +5,7 @@
  */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "systemd/units/data_gate.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/parts.h"
 #include "systemd/units/parts/gate.h"
@@ -127,12 +128,12 @@ static void part_start(struct blx__doing *doing, const struct blx__part *part)
 /* ---- one round ------------------------------------------------------------------ */
 
 /* The guard removes the permit when it ends. If that was just before, the hold has expired. */
-static bool permit_grant(struct blx__doing *doing, enum blx__permit permit)
+static bool permit_grant(struct blx__doing *doing, enum blx__permit permit, const char *content)
 {
 	const char *unit = doing->call->unit;
 	uint64_t epoch;
 
-	if (blx__permit_grant(run_dir_of(doing), permit, unit, &doing->error) != 0) {
+	if (blx__permit_grant(run_dir_of(doing), permit, unit, content, &doing->error) != 0) {
 		blx__doing_finish(doing);
 		return false;
 	}
@@ -142,6 +143,17 @@ static bool permit_grant(struct blx__doing *doing, enum blx__permit permit)
 		return false;
 	}
 	return true;
+}
+
+static bool data_permit_grant(struct blx__doing *doing)
+{
+	BLX__CLEANUP_FREE char *content = blx__data_gate_permit(doing->call->setup);
+
+	if (content == NULL) {
+		blx__doing_fail(doing, BLX_ENOMEM, "out of memory");
+		return false;
+	}
+	return permit_grant(doing, BLX__PERMIT_DATA, content);
 }
 
 /* Returns whether the files are in effect. */
@@ -178,7 +190,7 @@ static void round_raise(struct blx__doing *doing)
 	}
 	if (!round_gate(doing, down == NULL || is_down(&doing->read.status)) ||
 		!blx__doing_note_parts(doing) ||
-		(scan->list.count > 0 && !permit_grant(doing, BLX__PERMIT_PARTS))) {
+		(scan->list.count > 0 && !permit_grant(doing, BLX__PERMIT_PARTS, ""))) {
 		return;
 	}
 	if (down != NULL) {
@@ -186,7 +198,7 @@ static void round_raise(struct blx__doing *doing)
 	} else if (scan->wanted->data_kind == BLX__DATA_NONE ||
 		   doing->call->verb == BLX__UNIT_PREPARE ||
 		   (doing->call->setup->only_binds && is_down(&doing->read.status)) ||
-		   permit_grant(doing, BLX__PERMIT_DATA)) {
+		   data_permit_grant(doing)) {
 		blx__doing_next(doing);
 	}
 }

@@ -4,6 +4,8 @@
 #include "core/os/uv_env.h"
 #include "support/scratch.h"
 #include "support/test.h"
+#include "core/base/mem.h"
+#include "systemd/units/data_gate.h"
 #include "systemd/units/parts/list.h"
 #include "systemd/units/start_permit.h"
 #include "systemd/units/stay.h"
@@ -381,6 +383,30 @@ Test(parts, the_end_of_the_guard_revokes_the_permits_unless_it_stays, .init = be
 	cr_assert_eq(blx__stay_set(dir, "", DB, 0, NULL), 0);
 	blx__permits_lapse(dir);
 	cr_assert(!has_permit(BLX__PERMIT_PARTS) && !has_permit(BLX__PERMIT_DATA));
+}
+
+/* systemd 254 and later test no condition at an automatic restart. */
+Test(parts, the_gate_admits_no_unit_with_data_unchecked, .init = begin, .fini = end)
+{
+	blx_error error = BLX_ERROR_INIT;
+	char path[BLX__START_PERMIT_PATH_SIZE];
+	BLX__CLEANUP_FREE char *permit = NULL;
+
+	cr_assert_eq(blx__data_gate_check(dir, DB, NULL), 0);
+	units->ops->unwatch(units, &watch);
+	watch_until_gated(with_data);
+	cr_assert_eq(blx__data_gate_check(dir, DB, &error), BLX_EPERM);
+	cr_assert_not_null(strstr(error.message, "must check its data first"), "%s", error.message);
+
+	cr_assert_eq(perform(BLX_UNIT_START), 0, "%s", told.message);
+	blx__permit_path(dir, BLX__PERMIT_DATA, DB, path);
+	permit = blx__file_read(path, 0, sizeof path);
+	cr_assert_not_null(strstr(permit, with_data.data_path));
+
+	cr_assert_eq(perform(BLX_UNIT_STOP), 0, "%s", told.message);
+	units->ops->unwatch(units, &watch);
+	watch_until_gated((struct blx__unit_parts){.count = 0});
+	cr_assert_eq(blx__data_gate_check(dir, DB, NULL), 0);
 }
 
 /* ---- gates ---------------------------------------------------------------------- */
