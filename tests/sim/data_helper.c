@@ -56,6 +56,9 @@ static void note_stamp(struct sim_data_order *order, const struct fake_dir *dir)
 	sim_dataset_touch(set, dir);
 	sim_data_faults_aim(set->all, order->helper->member);
 	set->hosts[host].checked = *stamp;
+	if (order->call->verb == BLX__DATA_CLOSE) {
+		set->hosts[host].used = *stamp;
+	}
 	set->hosts[host].is_inherited = false;
 	if (order->call->claim.is_accepted) {
 		unsigned slot = set->hosts[host].acceptances_count++ % SIM_ACCEPTANCES;

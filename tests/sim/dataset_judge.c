@@ -59,29 +59,34 @@ static void judge_late_writes(const struct sim_dataset *set, unsigned host)
 
 /* ---- starts --------------------------------------------------------------------- */
 
+/* Each start counts, also one that no rule judges. A start without the quorum may use a stamp that
+ * the record gets only later. */
+static void note_stamps_used(struct sim_dataset *set, unsigned host)
+{
+	set->used = set->record.data_stamp;
+	set->hosts[host].used = set->hosts[host].checked;
+}
+
 /* Only a host that stays may start without the quorum. A host whose replica lags can prepare the
  * very stamp that an attempt before has committed. That stamp is new if no start has used it. */
-static void judge_commit(struct sim_dataset *set, unsigned host)
+static void judge_commit(const struct sim_dataset *set, unsigned host)
 {
 	const struct blx__data_stamp *stamp = &set->record.data_stamp;
 	bool is_unused = blx__data_stamp_is_same(&set->hosts[host].checked, stamp) &&
-			 !blx__data_stamp_is_same(&set->started, stamp);
+			 !blx__data_stamp_is_same(&set->hosts[host].used, stamp) &&
+			 !blx__data_stamp_is_same(&set->used, stamp);
 
 	if (blx__data_stamp_is_same(&set->hosts[host].prepared, stamp) && !is_unused) {
 		sim_fail(world_of(set), "stamp: %s starts on %c, and the quorum has no new stamp",
 			set->name, 'A' + (int)host);
 	}
-	set->started = *stamp;
 }
 
-void sim_data_see_call(const struct sim_unit *unit, const struct sim_message *message)
+static void judge_call(
+	struct sim_dataset *set, const struct sim_unit *unit, const struct sim_message *message)
 {
-	struct sim_dataset *set = dataset_of(unit);
-	struct sim_dataset_host *host = set != NULL ? &set->hosts[host_of(unit)] : NULL;
+	struct sim_dataset_host *host = &set->hosts[host_of(unit)];
 
-	if (set == NULL || is_excused(set)) {
-		return;
-	}
 	if (unit->parts.are_up) {
 		judge_parts(set, host_of(unit));
 	}
@@ -92,6 +97,18 @@ void sim_data_see_call(const struct sim_unit *unit, const struct sim_message *me
 		judge_commit(set, host_of(unit));
 	}
 	host->is_prepared = message->verb == BLX__UNIT_PREPARE && !message->stays;
+}
+
+void sim_data_see_call(const struct sim_unit *unit, const struct sim_message *message)
+{
+	struct sim_dataset *set = dataset_of(unit);
+
+	if (set != NULL && !is_excused(set)) {
+		judge_call(set, unit, message);
+	}
+	if (set != NULL && message->verb != BLX__UNIT_PREPARE && message->call != NULL) {
+		note_stamps_used(set, host_of(unit));
+	}
 }
 
 /* The cases of docs/operate/data.md: "What the check cannot see", "Run a database", and a
@@ -179,6 +196,7 @@ void sim_data_see_start(const struct sim_unit *unit)
 		judge_directory(set, host, dir);
 		note_checked_start(set, unit);
 	}
+	note_stamps_used(set, host);
 	sim_dataset_touch(set, dir);
 	set->last = dir->writes;
 	set->has_moved = set->has_moved || (unit->manager->calm && set->writer != host &&

@@ -61,6 +61,7 @@ struct sim_dataset_host {
 	uint64_t refused_ns; /* when its helper last refused or failed a start; 0: not since one */
 	struct blx__data_stamp checked;  /* what its gate expects; id 0: no stamp */
 	struct blx__data_stamp prepared; /* what the record had at its PREPARE */
+	struct blx__data_stamp used;     /* the last one that a start had, or that closed a run */
 	bool is_prepared;
 	bool is_inherited; /* it has had no stamp since it took the name of a removed host */
 	/* A ring of the latest. Each attempt at a start makes another id, and the commit of an
@@ -81,7 +82,7 @@ struct sim_dataset {
 
 	uint64_t last;   /* the number of the last acknowledged write; 0: there is none */
 	unsigned writer; /* the host of the last start; SIM_HOSTS_MAX: none */
-	struct blx__data_stamp started; /* what the record had at the latest start */
+	struct blx__data_stamp used; /* what the record had at the latest start */
 
 	struct blx__service record; /* the newest; zeroed: there is none */
 	unsigned accepted;          /* a bit for each host that an operator has ever accepted */
