@@ -23,7 +23,7 @@ ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 
   'doctor/findings_late_writes.c', 'doctor/findings_links.c', 'doctor/findings_disks.c',
   'doctor/findings_units.c', 'doctor/overview.c', 'doctor/report.c', 'doctor/scrape.c', 'doctor/survey.c',
   'doctor/findings_record.c', 'doctor/sieve.c', 'doctor/summary.c', 'doctor/survey_site.c',
-  'doctor/findings_serving.c', 'doctor/reach.c', 'doctor/sources.c', 'doctor/unmet.c')
+  'doctor/confined.c', 'doctor/findings_serving.c', 'doctor/reach.c', 'doctor/sources.c', 'doctor/unmet.c')
 ops_sources += files('discovery/dns_opts.c', 'discovery/endpoint_list.c', 'discovery/endpoints.c',
   'discovery/follow.c',
   'discovery/render.c', 'discovery/targets.c')

@@ -235,6 +235,8 @@ def troubles():
     yield service('a-db', 1, colocation='pair')
     yield service('z-db', 2, colocation='pair')
     yield service('follower', 3, constraints=[{'kind': 'together-with', 'values': ['s02005', 'absent']}])
+    yield service('stuck', 5, constraints=[{'kind': 'node', 'values': ['n5', 'n6']},
+                                           {'kind': 'apart-from', 'values': ['s00006']}])
     yield service('hidden', 4, owner='lone', node='lone', seen_node='lone', ports={'http': 1})
     yield '/:nodes/lone', {'status': 'Active', 'health': 'Healthy', 'lease': 10000}
     yield '/:nodes/n7', {'status': 'Draining', 'draining': True, 'health': 'Healthy', 'lease': 10000,
@@ -258,7 +260,8 @@ def check_problems(site, program):
     assert of_site(cell['text'] for cell in cells) == texts, (cells, texts)
     for words in ('d00002.2 is not ready', 'd00102 does not serve', 'both declare port 8004', 'differ only in case',
                   'pair is split', 'together with absent', 'hidden is ready, but', 'the drain of n7', 'check of the '
-                  'service s01005', 'guest cannot leave', 'j00007 is TimedOut', 'no secret absent'):
+                  'service s01005', 'guest cannot leave', 'j00007 is TimedOut', 'no secret absent',
+                  'stuck cannot fail over from n5'):
         assert any(words in text for text in texts), (words, texts)
     links = {name: kind for cell in cells for name, kind in cell['links'].items()}
     assert links.items() >= {'d00102': 'deployments', 'd00002.2': 'services', 'j00007': 'jobs', 'n7': 'nodes',

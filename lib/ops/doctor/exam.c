@@ -251,6 +251,8 @@ static const struct {
 		"Give the node one: \"blixard node label NODE service-address=IP\"."},
 	[CONSTRAINT] = {"constraint", "Add what is missing, or correct the name in --on or "
 				      "--together-with: \"blixard svc set NAME --on NODES\"."},
+	[CONFINED] = {"constraint", "See \"blixard place what-if NODE\". Add a node that fits, or "
+				    "loosen the constraint with \"blixard svc set NAME\"."},
 	[PORT_SHARED] = {"port",
 		"Both stay, but neither is placed beside the other again. Give one of them another "
 		"port, or move it with \"blixard svc migrate NAME --to OTHER\"."},

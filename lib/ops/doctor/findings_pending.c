@@ -138,6 +138,13 @@ void blx__findings_check_definition(struct exam *exam, const char *name, const j
 			"the service %s %s: %s", name,
 			is_stuck ? "does not run" : "cannot be placed or fail over",
 			blx__field_string(service, "unmet"));
+	} else if (json_object_get(service, "confined") != NULL) {
+		exam->about.node = blx__field_string(service, "owner");
+		blx__exam_add(exam, WARNING, CONFINED,
+			"the service %s cannot fail over from %s, because its constraints rule out "
+			"every other node; %s",
+			name, blx__field_string(service, "owner"),
+			blx__field_string(service, "confined"));
 	}
 }
 

@@ -10,6 +10,7 @@
 #include "core/base/vip_name.h"
 #include "ops/base/json.h"
 #include "ops/discovery/dns_names.h"
+#include "ops/doctor/confined.h"
 #include "ops/doctor/findings_record.h"
 #include "ops/doctor/findings_dns.h"
 #include "ops/doctor/findings_ports.h"
@@ -37,6 +38,7 @@ struct sieve {
 	json_t *reported;  /* the names in the hosts' reports */
 	json_t *folded;    /* the kept names that have capitals, in lower case */
 	struct copies copies;
+	struct confined_search confined;
 	bool has_vm;
 	bool has_failed;
 	summary_page_cb *on_page; /* NULL in the second pass */
@@ -198,6 +200,7 @@ static void sieve_page(json_t *page, void *data)
 	blx__survey_mark_unmet(sieve->client, &opts, part);
 	blx__survey_mark_sources(sieve->client, &opts, part);
 	json_decref(part);
+	blx__confined_mark(&sieve->confined, page);
 	json_object_foreach(page, name, service)
 	{
 		sieve_service(sieve, name, service);
@@ -237,6 +240,7 @@ int blx__sieve_services(struct verdicts *verdicts, summary_page_cb *on_page, voi
 		.folded = json_object(),
 		.copies.serving = json_object(),
 		.copies.first_user = json_object(),
+		.confined.client = verdicts->client,
 		.on_page = on_page,
 		.data = data};
 	struct taken_ports ports = {0};
@@ -248,6 +252,7 @@ int blx__sieve_services(struct verdicts *verdicts, summary_page_cb *on_page, voi
 		rv = sieve_pass(&sieve, verdicts, &ports, error);
 	}
 	blx__taken_ports_finish(&ports);
+	blx__confined_finish(&sieve.confined);
 	json_decref(sieve.addressed);
 	json_decref(sieve.reported);
 	json_decref(sieve.folded);

@@ -285,6 +285,7 @@ static void derive_fields(struct reader *reader, const char *name, const blx_rec
 	set_flag(reader, "is_copy", is_copy && !is_vip);
 	set_flag(reader, "is_vip", is_vip);
 	set_flag(reader, "is_job", has_age && blx_record_integer(record, "job_state") != 0);
+	set_flag(reader, "has_job_state", !is_copy && blx_record_integer(record, "job_state") != 0);
 	derive_data(reader, record);
 	derive_user(reader, record, is_copy && !is_vip);
 	set_flag(reader, "has_ports", has_ports(reader, record));

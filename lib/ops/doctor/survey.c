@@ -4,6 +4,7 @@
 #include "core/base/error.h"
 #include "ops/base/pager.h"
 #include "ops/doctor/findings_links.h"
+#include "ops/doctor/confined.h"
 #include "ops/doctor/findings_record.h"
 #include "ops/doctor/findings_modules.h"
 #include "ops/doctor/scrape.h"
@@ -189,6 +190,16 @@ static void add_vms_briefly(blx_client *client, json_t *survey)
 }
 
 /* on_page NULL: keeps all. */
+static int read_services(struct verdicts *verdicts, json_t *services, blx_error *error)
+{
+	struct confined_search search = {.client = verdicts->client};
+	int rv = blx__summaries_read(verdicts, SUMMARY_FOR_FINDINGS, services, error);
+
+	blx__confined_mark(&search, services);
+	blx__confined_finish(&search);
+	return rv;
+}
+
 static void add_services(blx_client *client, summary_page_cb *on_page, void *data, json_t *survey)
 {
 	blx_error error = BLX_ERROR_INIT;
@@ -201,9 +212,9 @@ static void add_services(blx_client *client, summary_page_cb *on_page, void *dat
 			staleness.age_ms != UINT64_MAX ? json_integer((json_int_t)staleness.age_ms)
 						       : json_null());
 	}
-	rv = on_page != NULL ? blx__sieve_services(&verdicts, on_page, data, survey, &error)
-			     : blx__summaries_read(&verdicts, SUMMARY_FOR_FINDINGS,
-				       json_object_get(survey, "services"), &error);
+	rv = on_page != NULL
+		     ? blx__sieve_services(&verdicts, on_page, data, survey, &error)
+		     : read_services(&verdicts, json_object_get(survey, "services"), &error);
 	if (rv != 0) {
 		mark_unread(survey, "/:services", &error);
 	}

@@ -12,7 +12,8 @@
  *	               null if they could not be read
  *	               A service is only a summary (summary.h). It has a verdict, and may also
  *	               have cause, is_ready, is_job, is_copy, is_vip, has_ports, has_guest_address,
- *	               restart_pending, definition_error, unmet and missing_source
+ *	               has_job_state, restart_pending, definition_error, unmet, confined and
+ *	               missing_source
  *	outdated_ms    the age of the replica, if it is stale; null: it was never current
  *	migrated       likewise, while a node drains: the migrations that have ended
  *	vms            likewise, if a service is a VM's, or no voter has a scheduler

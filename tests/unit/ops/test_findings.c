@@ -497,6 +497,9 @@ Test(findings, an_unmet_constraint_and_an_unconfirmed_stop_are_found)
 	static const char *const cases[][2] = {
 		{"{'services': {'s': {'wanted': 'Running', 'state': 'Running', 'unmet': 'x'}}}",
 			"constraint"},
+		{"{'services': {'s': {'wanted': 'Running', 'state': 'Running', 'owner': 'a',"
+		 " 'confined': 'x'}}}",
+			"constraint"},
 		{"{'services': {'s': {" DOWN ", 'reason': 'NoPlace', 'detail': 'x'}}}", "place!"},
 		{"{'services': {'s': {" DOWN ", 'reason': 'NoPlace', 'detail': 'x',"
 		 " 'unmet': 'x'}}}",
