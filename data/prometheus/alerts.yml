@@ -18,6 +18,11 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }} knows no leader"}
+      - alert: BlixardCannotCommit
+        expr: blixard_commit_waiting_seconds > 4 and blixard_has_leader == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} has a leader, but no majority stores writes"}
       - alert: BlixardGroupNoLeader
         expr: blixard_groups_without_leader > 0 unless blixard_is_removed == 1
         for: 1m

@@ -116,6 +116,16 @@ tests:
         exp_samples: [{labels: '{instance="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'blixard_commit_waiting_seconds{instance="good"}', values: 0x60}
+      - {series: 'blixard_commit_waiting_seconds{instance="bad"}', values: 0+60x60}
+      - {series: 'blixard_has_leader{instance="good"}', values: 1x60}
+      - {series: 'blixard_has_leader{instance="bad"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardCannotCommit", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'blixard_disk_is_full{instance="good"}', values: 0x60}
       - {series: 'blixard_disk_is_full{instance="bad"}', values: 1x60}
     promql_expr_test:
