@@ -80,9 +80,24 @@ static const char *fault_of_life(blx_client *own)
 	return fault;
 }
 
+static bool own_disk_hangs(const json_t *status)
+{
+	const json_t *members = json_object_get(status, "members");
+
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		if (json_equal(json_object_get(member, "id"), json_object_get(status, "id"))) {
+			return strcmp(blx__field_string(member, "disk_speed"), "hung") == 0;
+		}
+	}
+	return false;
+}
+
 static const char *fault_of_readiness(blx_client *own)
 {
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
+	blx_staleness staleness = BLX_STALENESS_INIT;
 	json_t *status = status_of(own);
 	const char *fault = NULL;
 	blx_value *value = NULL;
@@ -90,6 +105,8 @@ static const char *fault_of_readiness(blx_client *own)
 
 	if (strcmp(blx__field_string(json_object_get(status, "disk"), "state"), "full") == 0) {
 		fault = "the disk is full";
+	} else if (own_disk_hangs(status)) {
+		fault = "the disk hangs";
 	} else if (!json_is_true(json_object_get(status, "caught_up"))) {
 		fault = "the member has not caught up";
 	} else if (strcmp(blx__field_string(json_object_get(status, "disk"), "state"), "lost") ==
@@ -98,6 +115,10 @@ static const char *fault_of_readiness(blx_client *own)
 	} else {
 		rv = blx_get_consistent(own, "/:config/version", &opts, &value, NULL, NULL);
 		fault = rv == 0 || rv == BLX_ENOENT ? NULL : blx_strerror(rv);
+	}
+	if (fault == NULL && blx_staleness_get(own, NULL, ASK_MS, &staleness, NULL) == 0 &&
+		staleness.is_stale && !staleness.has_leader) {
+		fault = "the cluster cannot commit writes";
 	}
 	blx_value_free(value);
 	json_decref(status);
