@@ -63,6 +63,8 @@ endforeach
 slow_disk = shared_module('slow-disk', files('rig/slow_disk.c'), dependencies: cc.find_library('dl', required: false))
 live_env.set('SLOW_DISK_LIBRARY', slow_disk.full_path())
 if get_option('b_sanitize') == 'none' # their run-time library must be the first that is loaded
+  test('live-hung_disk', find_program('hung_disk.sh'), env: live_env, depends: [blixard_exe, slow_disk],
+    suite: dep_http.found() ? 'live' : ['live', 'all'], timeout: 240)
   test('live-doctor_disks', find_program('doctor_disks.sh'), env: live_env,
     depends: [blixard_exe, helper_exe, slow_disk], suite: ['live', 'all'], timeout: 600)
 endif

@@ -10,6 +10,7 @@
 #include "cluster/member/impl.h"
 #include "cluster/group/contact.h"
 #include "cluster/group/io/disk.h"
+#include "cluster/group/io/disk_monitor.h"
 #include "cluster/group/own_write.h"
 #include "store/kv/path.h"
 #include "store/record/table/fields.h"
@@ -136,9 +137,11 @@ static const char *find_lack(struct blx__node *node)
 	const struct blx__group_info *info = blx__group_info(node->group);
 	const char *lack = info->removed                         ? "it was removed from its cluster"
 			   : !blx__group_has_leader(node->group) ? lack_of_leader(node->group)
-			   : !info->caught_up              ? "it has not caught up with its leader"
+			   : !info->caught_up           ? "it has not caught up with its leader"
+			   : cannot_commit(node->group) ? "its cluster cannot commit writes"
+			   : blx__disk_speed_of(node->group, node->identity.id).is_hung
+				   ? "its disk hangs"
 			   : node->lagging.is_own          ? "it lags behind its leader"
-			   : cannot_commit(node->group)    ? "its cluster cannot commit writes"
 			   : awaits_promotion(node->group) ? "it is not a voter yet"
 							   : NULL;
 

@@ -22,12 +22,11 @@ ok
 0
 > transfer A B
 busy
-> run 7000
 > disk ready A
-it lags behind its leader
+its disk hangs
 
 # Its disk comes back.
-> run 65000
+> run 72000
 > disk speeds B
 A ok, B ok, C ok
 > local A 1
