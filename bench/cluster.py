@@ -44,7 +44,6 @@ class Cluster:
     load_flags: tuple[str, ...] = ()  # tell bench-load which store it is
     client_build = None  # whose bench-load asks it; None: the measured build
     value_max = math.inf
-    warm_s = 0  # of load, until it has reached its speed
 
     def __init__(self, where, network=None, disks=None):
         """network: gives each member a host of its own; else all are at 127.0.0.1.
@@ -124,6 +123,10 @@ class Cluster:
         processes = [self.processes[name] for name in names or self.processes]
         return sum(time.clock_gettime_ns(~process.pid << 3 | 2)  # as clock_getcpuclockid() has it
                    for process in processes) / 1000
+
+    def compiler_us(self):
+        """The part of cpu_us() in which the members have compiled their own code."""
+        return 0
 
     def written_mb(self):
         """What all members have written to the disk."""

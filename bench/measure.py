@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import subprocess
+import sys
 import time
 
 import zookeeper
@@ -11,6 +12,8 @@ from cluster import ETCD, Blixard, Cluster, Etcd, Fault, OtherBlixard
 
 ETCD_KEYS_MAX = 100000  # it takes minutes to fill etcd with more
 WARM_MS = 500
+WARM_LOADS_MAX = 24  # of 5 s each, for a JVM
+COMPILER_SHARE_MAX = 0.05  # of the CPU time of a warm JVM
 
 
 def chosen(variable: str, names: list[str]) -> list[str]:
@@ -104,8 +107,15 @@ class Bench:
         """Writes the keys of a load, and lets a JVM compile its code for puts and reads at each member."""
         cluster.wait_serving()
         self.load(cluster, fill=True)
-        if cluster.warm_s:  # a trial with loads of less than a second warms up less
-            self.load(cluster, list(cluster.names), writers=256, reads=30, ms=min(self.ms, 1000) * cluster.warm_s)
+        if cluster.compiler_us() == 0 or self.ms < 1000:  # shorter loads are only a trial
+            return
+        for _ in range(WARM_LOADS_MAX):
+            cpu_us, compiler_us = cluster.cpu_us(), cluster.compiler_us()
+            self.load(cluster, list(cluster.names), writers=256, reads=30, ms=5000, warm_ms=0)
+            share = (cluster.compiler_us() - compiler_us) / (cluster.cpu_us() - cpu_us)
+            if share < COMPILER_SHARE_MAX:
+                return
+        print(f"bench: {cluster.title} is not warm: it still compiles for {share:.0%} of its CPU time", file=sys.stderr)
 
     def load_words(self, cluster, at, options):
         """The arguments of bench-load. Names of options have "_" for "-"; True is a flag. The

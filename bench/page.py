@@ -172,9 +172,11 @@ SECTIONS = {
 PEERS = {"etcd": "etcd", "ZooKeeper": "ZooKeeper", "dqlite": "dqlite", "Nomad": "Nomad",
          "libraft": "bare libraft", "a plain table": "a table of SQLite"}
 # What precedes the table of a peer.
-NOTES = {"ZooKeeper": "ZooKeeper gets the same load through its own client for C, after 30 s to warm up. It has "
-                      "no linearizable read: those rows send `sync` before each read, which asks the leader but no "
-                      "quorum. Its plain reads are compared with local reads. It refuses a value of 1 MiB."}
+NOTES = {"ZooKeeper": "ZooKeeper gets the same load through its own client for C, once its JVMs have warmed up. "
+                      "That client takes more CPU time than the other two, and its servers lack that time, most of "
+                      "all for reads. ZooKeeper has no linearizable read: those rows send `sync` before each read, "
+                      "which asks the leader but no quorum. Its plain reads are compared with local reads. It refuses "
+                      "a value of 1 MiB."}
 UNITS = {"us p50": "µs, median", "ms p50": "ms, median", "ms max": "ms, longest",
          "us CPU each, all members": "µs of CPU per put, all members",
          "MB written each, all members": "MB written per put, all members"}

@@ -3,6 +3,8 @@
 """Three servers of ZooKeeper, with the settings of Debian's zoo.cfg and zkServer.sh."""
 from __future__ import annotations
 
+import contextlib
+import os
 import pathlib
 import re
 import shutil
@@ -28,7 +30,6 @@ class ZooKeeper(Cluster):
     title = "ZooKeeper"
     load_flags = ("--zookeeper",)
     value_max = 1000000  # jute.maxbuffer is less than 1 MiB
-    warm_s = 30
 
     def __init__(self, where: str, build: str, network: Any = None, disks: Any = None) -> None:
         super().__init__(where, network, disks)
@@ -75,6 +76,15 @@ class ZooKeeper(Cluster):
         the leader shows."""
         wanted = self.zxid(self.leader())
         return self.zxid(name) >= (wanted if wanted & 0xffffffff else 0)
+
+    def compiler_us(self) -> float:
+        ticks = 0
+        for process in self.processes.values():
+            for path in pathlib.Path(f"/proc/{process.pid}/task").glob("*/stat"):
+                with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has ended
+                    name, fields = path.read_text(encoding="utf-8").rsplit(")", 1)
+                    ticks += sum(map(int, fields.split()[11:13])) if "CompilerThre" in name else 0
+        return ticks * 1e6 / os.sysconf("SC_CLK_TCK")
 
     def lock_command(self, lock: str, names: list[str]) -> list[str]:
         return [self.holder, ",".join(map(self.address, names)), "/" + lock]
