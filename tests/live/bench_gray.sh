@@ -32,13 +32,14 @@ finds_frozen_disk() {
 
 echo "-- each event has its figures"
 "${bench[@]}" >"$dir/out" 2>"$dir/bench.log" || fail "bench/run failed"
-figure "blixard: no write while the leader's disk hangs for 8 s" ms '. > 0'
+figure "blixard: no write while the leader's disk hangs for 8 s" ms '. > 0 and . < 8000'
 figure "a sync by fdatasync(), slow" ms '. >= 200'
 figure "blixard: slow follower, puts" "% of the usual rate" '. > 0'
 figure "blixard: slow follower, peak memory of that member" MB '. > 1'
 figure "blixard: slow leader, puts" "% of the usual rate" '. > 0'
 figure "blixard: silent follower, clients connected to it" "of 12" '. > 0'
-figure "blixard: silent leader, locks lost" "of 12" '. < 12'
+figure "blixard: silent follower, locks lost" "of 12" '. == 0'
+figure "blixard: silent leader, locks lost" "of 12" '. == 0'
 figure "blixard: 2 s of full load, puts" "per s" '. > 0'
 until_true 10 has_no_disk
 [ -z "$(ls "$dir/data")" ] || fail "it left $(ls "$dir/data")"
