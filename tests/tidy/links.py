@@ -91,7 +91,8 @@ CIRCLES = {
         "and when a wait for a lock times out",
     frozenset("cluster/shard/beat cluster/shard/calm".split()):
         "a beat with news ends the calm, and so does a beat that is overdue",
-    frozenset("client/handle/near client/handle/remote_conn client/handle/remote_reply".split()):
+    frozenset("client/handle/near client/handle/remote_conn client/handle/remote_probe "
+              "client/handle/remote_reply client/handle/remote_search".split()):
         "one handle: its connection asks for the next address, and a probe or a reply ends that connection",
     frozenset("cluster/shard/commit cluster/shard/commit_batch cluster/shard/commit_order cluster/shard/route".split()):
         "one request: its route begins a commit over groups, which fails it if a group has no quorum; "
