@@ -2,7 +2,9 @@
 /* What the gray faults do. */
 #include "gray.h"
 
+#include "cluster/member/impl.h"
 #include "core/base/assert.h"
+#include "groups.h"
 #include "store/request/protocol.h"
 
 #include <blixard/lease.h>
@@ -50,10 +52,34 @@ static void disk_slow(struct sim_member *host, uint64_t sync_ns)
 	}
 }
 
+/* Returns whether each replica has stored all entries of its leader. */
+static bool are_logs_equal(struct sim_cluster *cluster)
+{
+	for (unsigned group = 0; group <= cluster->plan->groups; group++) {
+		const struct sim_member *leader = sim_gray_leader(cluster, group);
+
+		for (unsigned i = 0; leader != NULL && i < cluster->count; i++) {
+			const struct blx__replica *replica =
+				sim_groups_replica(&cluster->members[i], group);
+
+			if (replica != NULL &&
+				blx__raft_stored(blx__group_raft(replica->group)) !=
+					blx__raft_last(blx__group_raft(
+						sim_groups_replica(leader, group)->group))) {
+				return false;
+			}
+		}
+	}
+	return true;
+}
+
 static void all_disks_begin(struct sim_gray *gray, enum sim_gray_kind kind)
 {
 	struct sim_cluster *cluster = gray->cluster;
-	uint64_t sync_ns = sim_spread(&gray->rng, 50 * SIM_MS, gray->times.lease_ns / 8);
+	/* An election takes six syncs, and no lock outlasts a long one. */
+	uint64_t sync_ns = sim_spread(&gray->rng, 50 * SIM_MS,
+		gray->kinds == SIM_GRAY_SLOW_ELECTION ? 2 * SLOW_SYNC_NS
+						      : gray->times.lease_ns / 8);
 
 	for (unsigned i = 0; i < cluster->count; i++) {
 		if (kind == SIM_GRAY_ALL_DISKS_HUNG) {
@@ -231,6 +257,10 @@ static void fault_switch_off(struct sim_gray_fault *fault)
 	sim_tell(world_of(fault->gray), fault->victim->name, "is rid of %s",
 		sim_gray_name((unsigned)__builtin_ctz(fault->kind)));
 	links_update(fault);
+	/* TCP may have backed off for a minute. */
+	for (unsigned i = 0; fault->kind == SIM_GRAY_LOSSY_LINKS && i < SIM_HOSTS_MAX; i++) {
+		sim_net_reset(&fault->gray->cluster->net, fault->victim->number, i);
+	}
 	if ((fault->kind & (SIM_GRAY_DEAD_HOST | SIM_GRAY_FLAPPING_HOST |
 				   SIM_GRAY_FLAPPING_MEMBER)) != 0) {
 		sim_member_start_after(fault->victim, SIM_MS);
@@ -246,6 +276,10 @@ static void on_next(struct sim_event *event)
 	if (fault->is_on) {
 		fault_switch_off(fault);
 		sim_event_after(world, event, fault->off_ns);
+	} else if (fault->kind == SIM_GRAY_ALL_DISKS_HUNG &&
+		   !are_logs_equal(fault->gray->cluster)) {
+		/* A host that lacks a committed entry loses its lease, so it would be a victim. */
+		sim_event_after(world, event, SIM_MS);
 	} else if (fault->on_ns == 0) {
 		fault_switch_on(fault, left_ns);
 	} else {

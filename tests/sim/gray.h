@@ -27,7 +27,7 @@ enum sim_gray_kind {
 	/* These repeat in the core. */
 	SIM_GRAY_PAUSES = 1 << 9, /* of about an election timeout */
 	SIM_GRAY_TRANSFERS = 1 << 10,
-	/* These hit all members alike, and go with no other fault. */
+	/* These hit all members alike, and go with no other fault but SIM_GRAY_SLOW_ELECTION. */
 	SIM_GRAY_ALL_DISKS_SLOW = 1 << 11,
 	SIM_GRAY_ALL_DISKS_HUNG = 1 << 12
 };
@@ -37,6 +37,9 @@ enum sim_gray_kind {
 #define SIM_GRAY_OF_LINKS   (SIM_GRAY_CUT_LINKS | SIM_GRAY_LOSSY_LINKS | SIM_GRAY_FLAPPING_LINKS)
 #define SIM_GRAY_OF_CORE    (SIM_GRAY_PAUSES | SIM_GRAY_TRANSFERS)
 #define SIM_GRAY_OF_ALL     (SIM_GRAY_ALL_DISKS_SLOW | SIM_GRAY_ALL_DISKS_HUNG)
+
+/* Slow disks everywhere have to elect a leader. */
+#define SIM_GRAY_SLOW_ELECTION (SIM_GRAY_ALL_DISKS_SLOW | SIM_GRAY_DEAD_HOST)
 
 /* The name of kind number i. */
 const char *sim_gray_name(unsigned i);

@@ -30,7 +30,8 @@ bool sim_gray_parse(const char *text, unsigned *ret_kinds)
 	unsigned kinds = 0;
 
 	if (!sim_names_parse(names, SIM_GRAY_KINDS, text, &kinds) || kinds == 0 ||
-		((kinds & SIM_GRAY_OF_ALL) != 0 && __builtin_popcount(kinds) > 1)) {
+		((kinds & SIM_GRAY_OF_ALL) != 0 && __builtin_popcount(kinds) > 1 &&
+			kinds != SIM_GRAY_SLOW_ELECTION)) {
 		return false;
 	}
 	*ret_kinds = kinds;
@@ -60,8 +61,9 @@ static unsigned draw_kinds(struct blx__rng *rng)
 {
 	unsigned kinds = 0;
 
-	if (sim_chance(rng, 120)) {
-		return sim_gray_pick(rng, SIM_GRAY_OF_ALL);
+	if (sim_chance(rng, 150)) {
+		return sim_chance(rng, 300) ? SIM_GRAY_SLOW_ELECTION
+					    : sim_gray_pick(rng, SIM_GRAY_OF_ALL);
 	}
 	for (uint64_t left = sim_between(rng, 1, 3); left > 0; left--) {
 		kinds |= sim_gray_pick(rng, sim_chance(rng, 200) ? OF_DISKS : SIM_GRAY_OF_VICTIMS);

@@ -15,6 +15,9 @@
 #define POLL_NS   (200 * SIM_MS)
 #define FAILOVERS 10
 
+/* After the phase, all members have their connections again within this time. */
+#define RECONNECT_NS (5 * SIM_S)
+
 /* The failover time with the default settings, and the setting of the other runs. */
 #define DEFAULT_FAILOVER_NS (31 * SIM_S)
 #define SHORT_FAILOVER      "10s"
@@ -42,7 +45,9 @@ void sim_plan_liveness(struct sim_plan *plan)
 	plan->members = plan->members < 3 ? 3 : plan->members;
 	plan->replicas = plan->replicas < 3 ? 3 : plan->replicas;
 	plan->groups = plan->groups > 4 ? 4 : plan->groups;
-	plan->faults &= ~(unsigned)(SIM_FAULT_MEMBERS | SIM_FAULT_WIPE | SIM_FAULT_GHOST);
+	/* The phase needs all founders, and a wall clock that is hours off ends sessions. */
+	plan->faults &=
+		~(unsigned)(SIM_FAULT_MEMBERS | SIM_FAULT_WIPE | SIM_FAULT_GHOST | SIM_FAULT_CLOCK);
 	plan->has_failover_time = plan->has_fence_agents = false;
 	if (has_default_times(plan)) {
 		plan->election_ms = 1000;
@@ -243,6 +248,14 @@ static void phase_poll(struct sim_liveness *liveness)
 	sim_leases_poll(liveness, step_ns);
 }
 
+static void pass(struct sim_world *world, uint64_t ns)
+{
+	uint64_t until_ns = world->now_ns + ns;
+
+	while (sim_world_step(world, until_ns)) {
+	}
+}
+
 void sim_liveness_run(struct sim_liveness *liveness)
 {
 	struct sim_world *world = liveness->cluster->world;
@@ -257,10 +270,7 @@ void sim_liveness_run(struct sim_liveness *liveness)
 	}
 	phase_begin(liveness, sim_cluster_leader(liveness->cluster));
 	while (!world->failed && world->now_ns < liveness->gray.until_ns) {
-		uint64_t poll_ns = world->now_ns + POLL_NS;
-
-		while (sim_world_step(world, poll_ns)) {
-		}
+		pass(world, POLL_NS);
 		phase_poll(liveness);
 	}
 	sim_tell(world, NULL, "the liveness phase ends");
@@ -268,6 +278,7 @@ void sim_liveness_run(struct sim_liveness *liveness)
 	sim_gray_end(&liveness->gray);
 	sim_subjects_end(liveness);
 	sim_leases_end(liveness);
+	pass(world, RECONNECT_NS);
 }
 
 void sim_liveness_init(

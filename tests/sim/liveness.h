@@ -11,8 +11,8 @@
  *	liveness_store.c      each group commits, under a leader that stays and has a sound disk
  *	liveness_status.c     no member is falsely reported as current or as healthy
  *	liveness_services.c   what may move answers, seldom restarts, and is ready only if it
- *answers liveness_leases.c     a dead holder loses its lease, and a live one keeps its lock
- *	liveness_expected.c   the violations that the product is known to have
+ *answers liveness_leases.c     a dead holder loses its lease, and a live one keeps its lock and
+ *watch liveness_expected.c   the violations that the product is known to have
  */
 #ifndef SIM_LIVENESS_H
 #define SIM_LIVENESS_H
@@ -32,6 +32,7 @@ enum sim_violation {
 	SIM_RESTARTS,
 	SIM_DEAD_LEASE,
 	SIM_LOST_LOCK,
+	SIM_LOST_WATCH,
 	SIM_VIOLATIONS
 };
 
@@ -98,7 +99,8 @@ struct sim_served {
 	struct sim_budget ready;
 };
 
-/* A program with a remote handle that knows all members, and holds a lock. */
+/* A program with a remote handle that knows all members. It holds a lock, and watches a key that
+ * changes only after the phase. */
 struct sim_holder {
 	struct sim_liveness *liveness; /* borrowed */
 	struct sim_member *first;      /* borrowed; the handle begins there */

@@ -40,7 +40,7 @@ const char *sim_violation_name(enum sim_violation violation)
 {
 	static const char *const names[SIM_VIOLATIONS] = {"no commit", "slow leader", "elections",
 		"falsely current", "falsely healthy", "falsely ready", "downtime", "restarts",
-		"dead lease", "lost lock"};
+		"dead lease", "lost lock", "lost watch"};
 
 	PRE(violation < SIM_VIOLATIONS);
 
@@ -66,6 +66,8 @@ void sim_expected_aim(struct sim_plan *plan)
 	if ((plan->gray_faults & SIM_GRAY_OF_CORE) != 0) {
 		plan->gray_faults |= SIM_GRAY_DEAD_HOST; /* so that the leader has to wait */
 		plan->members = 3;
+	} else {
+		plan->victim = SIM_VICTIM_FOLLOWER;
 	}
 }
 

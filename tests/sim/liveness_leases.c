@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A dead holder loses its lease, and a live one keeps its lock. See liveness.h. */
+/* A dead holder loses its lease, and a live one keeps its lock and its watch. See liveness.h. */
 #include "liveness.h"
 
 #include "cluster/member/impl.h"
@@ -9,6 +9,7 @@
 #include "tenants.h"
 
 #include <blixard/lease.h>
+#include <blixard/watch.h>
 #include <stdio.h>
 
 #define TTL_NS (BLX_LEASE_TTL_DEFAULT_MS * SIM_MS)
@@ -19,7 +20,7 @@
 /* Without faults, the holders get their locks or close their handles within this time. */
 #define CALM_NS (30 * SIM_S)
 
-#define HOLD_NS (200 * SIM_MS)
+#define HOLD_MS 500
 
 typedef unsigned long long ull;
 
@@ -86,20 +87,41 @@ void sim_leases_poll(struct sim_liveness *liveness, uint64_t step_ns)
 
 /* ---- live holders --------------------------------------------------------------- */
 
-static void holder_hold(struct sim_holder *holder, blx_lock *lock)
+/* Returns false if the holder has lost its lock or its watch. */
+static bool holder_hold(struct sim_holder *holder, blx_lock *lock, blx_watch *watch)
 {
 	struct sim_liveness *liveness = holder->liveness;
+	blx_error error = BLX_ERROR_INIT;
+	blx_event event = BLX_EVENT_INIT;
 
 	holder->holds = true;
-	while (liveness->stage != SIM_LIVENESS_OVER && blx_lock_left_ms(lock) > 0) {
-		blx__scheduler_sleep(HOLD_NS);
+	while (liveness->stage != SIM_LIVENESS_OVER) {
+		if (blx_lock_left_ms(lock) == 0) {
+			sim_liveness_spend(liveness, SIM_LOST_LOCK, &holder->losses, 1, 0,
+				"the remote handle that began at %s has lost its lock",
+				holder->first->name);
+			return false;
+		}
+		if (blx_watch_next(watch, HOLD_MS, &event, &error) != BLX_ETIMEOUT) {
+			sim_liveness_spend(liveness, SIM_LOST_WATCH, &holder->losses, 1, 0,
+				"the quiet watch that began at %s has ended: %s",
+				holder->first->name, error.message);
+			return false;
+		}
 	}
-	if (liveness->stage == SIM_LIVENESS_OVER) {
-		liveness->counts.locks++;
-		return;
+	liveness->counts.locks++;
+	return true;
+}
+
+/* The watch must still report a change. The put is idempotent. */
+static int holder_end(blx_client *client, blx_watch *watch, const char *path, blx_error *error)
+{
+	blx_event event = BLX_EVENT_INIT;
+
+	while (blx_put(client, path, "", 0, NULL, NULL, error) != 0) {
+		blx__scheduler_sleep(HOLD_MS * SIM_MS);
 	}
-	sim_liveness_spend(liveness, SIM_LOST_LOCK, &holder->losses, 1, 0,
-		"the remote handle that began at %s has lost its lock", holder->first->name);
+	return blx_watch_next(watch, CALM_NS / 2 / SIM_MS, &event, error);
 }
 
 static void *holder_run(void *data)
@@ -108,15 +130,21 @@ static void *holder_run(void *data)
 	struct sim_cluster *cluster = holder->liveness->cluster;
 	blx_error error = BLX_ERROR_INIT;
 	blx_client *client = NULL;
+	blx_watch *watch = NULL;
 	blx_lock *lock = NULL;
+	char path[32];
 
 	(void)sim_memory_enter(&cluster->handles->host->owner);
-	if (sim_handles_open(cluster->handles, holder->first, &client, &error) == 0 &&
-		blx_lock_acquire(client, holder->first->name, NULL, &lock, &error) == 0) {
-		holder_hold(holder, lock);
-	} else {
-		sim_fail(cluster->world, "liveness: no lock without faults: %s", error.message);
+	(void)snprintf(path, sizeof path, "/quiet/%s", holder->first->name);
+	if (sim_handles_open(cluster->handles, holder->first, &client, &error) != 0 ||
+		blx_lock_acquire(client, holder->first->name, NULL, &lock, &error) != 0 ||
+		blx_watch_open(client, path, NULL, &watch, &error) != 0 ||
+		(holder_hold(holder, lock, watch) &&
+			holder_end(client, watch, path, &error) != 0)) {
+		sim_fail(cluster->world, "liveness: a call of a holder fails without faults: %s",
+			error.message);
 	}
+	blx_watch_free(watch);
 	blx_lock_free(lock);
 	blx_client_free(client);
 	holder->has_ended = true;

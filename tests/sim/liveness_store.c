@@ -162,7 +162,7 @@ static uint64_t elections_max(const struct sim_gray *gray)
 	if ((gray->kinds & SIM_GRAY_LOSSY_LINKS) != 0) {
 		return UINT64_MAX;
 	}
-	return (gray->kinds & SIM_GRAY_OF_ALL) != 0 ? 0 : ELECTIONS + 2 * gray->periods;
+	return (gray->kinds & ~SIM_GRAY_OF_ALL) == 0 ? 0 : ELECTIONS + 2 * gray->periods;
 }
 
 static void judge_leader(

@@ -40,6 +40,9 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'sim_cluster_link_all', 'sim_net_reset', 'blx__group_age_ms', 'blx__colocation_fits', 'blx__colocation_end',
   'blx__data_judge', 'blx__data_next_stamp', 'blx__data_fate_of', 'blx__data_copy_is_final', 'blx__data_copy_undo',
   'blx__gates_are_confirmed']
+# Those of mutate_liveness.c.
+sim_taps += ['blx__step_down_tick', 'blx__disk_is_unfit', 'blx__speed_assess', 'blx__disk_election_sync_ms',
+  'blx__commit_wait_tick', 'blx__remote_search_on_failure']
 # Those of mutate_stories.c.
 sim_taps += ['blx__removal_v5_admits', 'blx__tend_tick', 'blx__beat_report_put', 'blx__life_called',
   'blx__group_ack_update',
@@ -74,7 +77,7 @@ blixard_sim = executable('blixard-sim', sim_keeper,
     'consumers.c', 'handles.c', 'watch_judge.c',
     'options.c',
     'gray.c', 'gray_choice.c', 'liveness.c', 'liveness_expected.c', 'liveness_leases.c', 'liveness_services.c',
-    'liveness_status.c', 'liveness_store.c',
+    'liveness_status.c', 'liveness_store.c', 'mutate_liveness.c',
     'service_program.c', 'systemd.c', 'unit_kinds.c', '../support/unit_table.c', '../support/unit_trial.c',
     'backup_file.c', 'cloner.c', 'dataset_scenarios.c', 'disaster.c', 'overlaps.c', 'scenarios.c',
     'mutate_disks.c', 'mutate_stories.c', 'restorer.c', 'stage_disk.c', 'stage_faults.c', 'stage_groups.c', 'stage_watch.c',
@@ -217,6 +220,11 @@ foreach name, kind : {
     'groups-rules': [['--groups', '--rules'], 1, [2, 1, 30, 2]],
     # Exclusive services never run twice across promotions.
     'regions-services': [['--regions', '--services'], 1, [3, 1, 50, 2]],
+    # Faults last and repeat, and a majority with sound disks works all the while.
+    'liveness': [['--liveness=any'], 1, [2, 1, 200, 6]],
+    'liveness-groups': [['--groups', '--liveness=any'], 1, [1, 1, 60, 2]],
+    'liveness-site': [['--site', '--liveness=any'], 1, [1, 1, 60, 2]],
+    'liveness-vms': [['--vms', '--liveness=any'], 1, [1, 1, 60, 2]],
     # A rolling upgrade to a later version of the formats, with ways back while one member is old.
     'upgrade': [['--upgrade'], 1, [20, 15, 400, 2]],
     'upgrade-groups': [['--upgrade', '--groups'], 1, [2, 1, 60, 2]],
@@ -252,6 +260,21 @@ if plain
   endforeach
   test('sim-reaches-all', blixard_sim, args: ['--site', '--reach', '--seeds', '1..600', '-j', '2'],
     suite: ['sim', 'all'], timeout: 900)
+endif
+
+if plain
+  # The leader gives way with a bad disk, and stays if all disks are alike.
+  foreach name : ['hung-disk', 'slow-disk', 'all-disks-slow', 'all-disks-hung']
+    test('sim-liveness-' + name, blixard_sim, args: ['--liveness', name, '--victim=leader', '--fresh', '2'],
+      suite: 'sim', timeout: 300)
+  endforeach
+  foreach name, mode : {'site': '--site', 'vms': '--vms'}
+    test('sim-liveness-sharded-' + name, blixard_sim,
+      args: ['--groups', mode, '--liveness=any', '-j', '2', '--seeds', '1..20'], suite: ['sim', 'all'], timeout: 900)
+  endforeach
+  # It ends as soon as each failure of liveness_expected.c has happened.
+  test('sim-liveness-expected', blixard_sim,
+    args: ['--services', '--liveness=expected', '--seeds', '1..300', '-j', '2'], suite: 'sim', timeout: 600)
 endif
 
 if plain
@@ -302,7 +325,8 @@ endif
 # Each planted fault must be found, by the checker that is there for it. One that is found by one
 # run in a thousand is looked for where it was found. Of keep-always, whose window is one commit, no run
 # among thousands tells: unit-node-hosts does. NAME@WORD plants a fault again for another checker.
-quick_finds = ['empty-data', 'no-commit', 'no-reset', 'sent-data', 'home-last']
+quick_finds = ['empty-data', 'no-commit', 'no-reset', 'sent-data', 'home-last', 'no-step-down', 'unseen-stall',
+  'loyal-handle']
 if plain
   foreach name, args : {
       'stale-read': ['linearizable', '1..2000'],
@@ -430,6 +454,12 @@ if plain
       'short-fold': ['recovery', '1..100', '--upkeep'],
       'early-halt': ['runs on', '1..100', '--regions', '--services'],
       'hasty-primary': ['runs on', '1..300', '--regions', '--services'],
+      'no-step-down': ['slow leader: ', '1..20', '--liveness=slow-disk', '--victim=leader'],
+      'slow-return': ['elections', '1..100', '--groups', '--liveness=slow-disk', '--victim=leader'],
+      'absolute-speed': [' of all-disks-slow', '1..100', '--liveness=all-disks-slow'],
+      'hasty-election': [' of dead-host', '1..100', '--liveness=all-disks-slow,dead-host', '--victim=leader'],
+      'unseen-stall': ['falsely current: ', '1..20', '--liveness=all-disks-hung'],
+      'loyal-handle': ['lost lock: ', '1..100', '--liveness=cut-links', '--victim=follower'],
       'early-format': ['needs a newer version', '1..300', '--upgrade'],
     }
     options = []
@@ -487,6 +517,7 @@ endforeach
 # Other planted faults that a story finds: the fault, and the story.
 foreach name, how : {
     'empty-voter': ['cure:17', 'absent-founder'],
+    'own-disk': ['cure:34', 'hung-leader'],
     'any-leader': ['any-leader', 'forged-leader'],
     'silent-fork': ['silent-fork', 'restored-voter'],
     # Only one seed in a thousand shows the lack of this cure.

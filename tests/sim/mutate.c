@@ -58,7 +58,8 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"failed-fence", "idle-lease", "heard-host", "any-carrier", "sticky-address", "untold-lag",
 	"no-wake", "no-failover", "reboot-guest", "late-handover", "ageless", "no-common-host",
 	"eager-join", "no-kept-list", "empty-data", "old-data", "no-commit", "no-reset",
-	"sent-data", "hasty-restore", "one-boot", "blind-clone"};
+	"sent-data", "hasty-restore", "one-boot", "blind-clone", "no-step-down", "slow-return",
+	"absolute-speed", "hasty-election", "unseen-stall", "loyal-handle"};
 
 bool sim_mutations_parse(const char *text)
 {

@@ -135,6 +135,12 @@ enum sim_mutation {
 	SIM_MUTATE_HASTY_RESTORE,  /* a restored cluster does not wait for the old one's leases */
 	SIM_MUTATE_ONE_BOOT,       /* all boots of a member's directory have the same id */
 	SIM_MUTATE_BLIND_CLONE,    /* the leader gives a lease to another boot without a fence */
+	SIM_MUTATE_NO_STEP_DOWN,   /* a leader with a slow or hung disk stays */
+	SIM_MUTATE_SLOW_RETURN,    /* a member with a slow disk is given leadership */
+	SIM_MUTATE_ABSOLUTE_SPEED, /* a disk counts as slow although all others are, too */
+	SIM_MUTATE_HASTY_ELECTION, /* an election does not wait for slow disks */
+	SIM_MUTATE_UNSEEN_STALL,   /* a group that cannot commit counts as current */
+	SIM_MUTATE_LOYAL_HANDLE,   /* a remote handle stays with a member that fails its probes */
 	SIM_MUTATE_STORY,          /* the rule of one story is left out: mutate_stories.c */
 	SIM_MUTATE_CURE            /* of the guard's cures some are left out */
 };
