@@ -19,7 +19,9 @@ for i in 1 2 3; do
 	ip -n "$net$i" link set eth0 gso_max_segs 1
 	in_host "$i" nft 'add table ip faults; add chain ip faults in { type filter hook input priority 0; }'
 	"$BLIXARD" cluster init --data-dir "$dir/n$i" --from "$dir/n$i.bundle" >/dev/null
-	ip netns exec "$net$i" "$BLIXARD" node run --data-dir "$dir/n$i" --socket "$dir/n$i.sock" &>"$dir/n$i.log" &
+	# With the usual 300 heartbeats in 30 s, chance would sometimes hide a loss of 5 %.
+	ip netns exec "$net$i" "$BLIXARD" node run --data-dir "$dir/n$i" --socket "$dir/n$i.sock" \
+		--heartbeat-ms 30 &>"$dir/n$i.log" &
 	pids+=($!)
 	pid_of[n$i]=$!
 done
@@ -60,17 +62,22 @@ holds() {
 	echo "ok: \"$faults\" in $whole of $polls polls"
 }
 
-is_about() { # PERCENT: the median of what holds() has seen
+holds_about() { # PERCENT FAULTS LEAST: as holds(), and the median of the reports is about PERCENT
 	local median
+	hold_s=30 holds "${@:2}" # until the estimate has forgotten the sound link
+	holds "${@:2}"
 	median=$(jq -s 'sort | .[length / 2 | floor]' "$dir/percents")
 	((2 * median >= $1 && median <= 2 * $1)) || fail "a loss of $1 % is reported as $median %"
 	echo "ok: $1 % is reported as $median %, from $(jq -rs '"\(min) to \(max)"' "$dir/percents")"
 }
 
 lead() { status_is n1 leader n1 || on n1 --timeout 5s cluster transfer n1; }
+margin_is() { [ "$(on n1 health -o json | jq .quorum_margin)" = "$1" ]; }
 mend() {
 	for i in 1 2 3; do in_host "$i" nft flush chain ip faults in; done
 	named 90 ""
+	until_true 60 margin_is 1
+	until_true 60 same_status n1 n2 applied_index
 	until_true 60 lead
 }
 remedy() { on "$1" doctor -o json | jq -r ".findings[] | select(.check == \"$2\").remedy"; }
@@ -79,8 +86,7 @@ remedy() { on "$1" doctor -o json | jq -r ".findings[] | select(.check == \"$2\"
 case_loss_5() {
 	lose 1 2 5
 	named 120 "loss n1>n2"
-	holds "loss n1>n2" 80
-	is_about 5
+	holds_about 5 "loss n1>n2" 80
 	expect 0 "the link from n1 to n2 loses about" on n3 cluster status
 	prints cluster-members on n3 cluster members -o json
 	prints cluster-status on n3 cluster status -o json
@@ -91,8 +97,7 @@ case_loss_10() {
 	lose 2 3 10
 	lose 3 2 10
 	named 240 "loss n2>n3, loss n3>n2"
-	holds "loss n2>n3, loss n3>n2" 80
-	is_about 10
+	holds_about 10 "loss n2>n3, loss n3>n2" 80
 	diagnosed "the link from n2 to n3 loses about" on n1
 }
 
@@ -101,24 +106,23 @@ case_loss_30() {
 	lose 1 2 30
 	lose 2 1 30
 	named 120 "loss n1>n2, loss n2>n1"
-	holds "loss n1>n2, loss n2>n1" 50
-	is_about 30
+	holds_about 30 "loss n1>n2, loss n2>n1" 50
 }
 
 # No large message is sent, and the probes do the connection no harm. The doctor's advice works.
 case_hole_idle() {
 	local lost ping
-	lost=$(grep -c "lost the connection" "$dir/n1.log" || true)
 	drop 1 2 meta length gt 1400
 	drop 2 1 meta length gt 1400
 	named 90 "mtu n1>n2, mtu n2>n1"
+	lost=$(grep -c "lost the connection" "$dir/n1.log" || true)
 	holds "mtu n1>n2, mtu n2>n1" 100
 	for name in n1 n2 n3; do
 		diagnosed "the link from n1 to n2 drops packets of 1500 bytes in both directions" on $name
 	done
 	[ "$(grep -c "lost the connection" "$dir/n1.log")" = "$lost" ] || fail "n1 has lost a connection"
 	[[ $(on n1 metrics) == *'blixard_peer_black_hole_bytes{peer="n2"} 1500'* ]] || fail "no metric"
-	[ "$(on n1 health -o json | jq .quorum_margin)" = 0 ] || fail "the margin counts that link"
+	margin_is 0 || fail "the margin counts that link"
 	prints cluster-status on n3 cluster status -o json
 
 	read -ra ping < <(remedy n3 link-mtu | cut -d '"' -f 2)
