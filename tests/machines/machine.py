@@ -233,5 +233,11 @@ class Machine:
         error = self.ask_qemu("human-monitor-command", **{"command-line": "drive_del virtio1"})
         check(not error, f"{self}: QEMU cannot remove the disk: {error}")
 
+    def hang_disks(self, hangs):
+        """At one byte a second, each disk does one more read or write, and all others wait for many minutes."""
+        for device in ("virtio0", "virtio1"):
+            self.ask_qemu("block_set_io_throttle", device=device, bps=int(hangs), bps_rd=0, bps_wr=0,
+                          iops=0, iops_rd=0, iops_wr=0)
+
     def free_disk(self):
         self.run("rm /filler; sync")

@@ -16,7 +16,7 @@ class Writer:
 
     def __init__(self, machine, interval=0):
         self.machine = machine
-        self.times = []  # of the acknowledgements
+        self.asked, self.times = [], []  # when each key was asked for, and acknowledged
         self.is_open, self.has_ended = True, False
         self.ending = b""  # the shell's exit status and error output
         self.peer = machine.start(f"{BLIXARD} shell")
@@ -30,6 +30,7 @@ class Writer:
     def ask(self, interval):
         try:
             for key in itertools.takewhile(lambda _: self.is_open, itertools.count(1)):
+                self.asked.append(time.monotonic())
                 self.peer.sendall(f"kv put /written/{self.machine}/{key} {key}\n".encode())
                 time.sleep(interval)
             self.peer.shutdown(socket.SHUT_WR)
@@ -60,8 +61,11 @@ class Writer:
         times = [since, *(at for at in list(self.times) if at > since), time.monotonic()]
         return max(later - earlier for earlier, later in itertools.pairwise(times))
 
-    def rate(self, since):
-        return sum(at > since for at in list(self.times)) / (time.monotonic() - since)
+    def durations(self, since):
+        """How long each write has taken that was asked for since then, without its wait for the write before."""
+        times = list(self.times)
+        return [done - max(asked, before)
+                for asked, before, done in zip(self.asked, [0, *times], times, strict=False) if asked > since]
 
     def check_keys(self, machine):
         """The member of that machine has each acknowledged key."""
