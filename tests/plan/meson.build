@@ -27,7 +27,7 @@ foreach name : [
     'adoption-again', 'adoption-no-member', 'bus-away', 'forgotten-host', 'stop-hangs', 'unclaimed-node',
     'copies-evicted', 'copies-fault-ends', 'data-rejoined', 'fence-time-reboot', 'first-start-forbidden',
     'gate-timeout', 'job-late-start',
-    'upgrade', 'stop-order', 'stop-order-deadline', 'stop-raised', 'stop-raised-copies',
+    'upgrade', 'stop-order', 'stop-order-copies', 'stop-order-deadline', 'stop-order-jobs', 'stop-raised', 'stop-raised-copies',
     'pinned-down', 'ports', 'ports-colocation', 'ports-copies', 'ports-floating', 'ports-shared',
     'job-args', 'job-retries', 'job-retries-lost',
     'ports-auto', 'ports-auto-by-hand', 'ports-auto-copies', 'ports-auto-gained', 'ports-auto-returns',

@@ -261,13 +261,19 @@ static bool will_leave(
 		return false;
 	}
 	if (strcmp(service->owner, node) != 0 || service->wanted != BLX_SERVICE_RUNNING ||
-		service->is_withdrawn || blx__colocation_is_migrating(scene, service)) {
+		service->is_withdrawn || service->is_job ||
+		blx__colocation_is_migrating(scene, service)) {
 		return true;
 	}
 	if (deployment != NULL) {
 		return !deployment->is_waiting && !service->is_suspended;
 	}
 	return can_migrate(service) && blx__drain_obstacle(scene, service) == NULL;
+}
+
+bool blx__drain_awaits_dependent(struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	return blx__awaits_dependent(scene, service, will_leave);
 }
 
 static void plan_drains(struct blx__scene *scene, struct leavers leavers, struct blx__moves *moves)
@@ -286,7 +292,7 @@ static void plan_drains(struct blx__scene *scene, struct leavers leavers, struct
 		service = NULL;
 		while (count < scene->drain_parallel && !blx__moves_full(moves) &&
 			(service = next_to_leave(scene, leavers, node->name, service)) != NULL) {
-			count += !blx__awaits_dependent(scene, service, will_leave) &&
+			count += !blx__drain_awaits_dependent(scene, service) &&
 				 plan_migration(scene, moves, service, "drain");
 		}
 	}

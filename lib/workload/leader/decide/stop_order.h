@@ -21,8 +21,14 @@ typedef bool blx__will_leave(
 	struct blx__scene *scene, const struct blx__scene_service *service, const char *node);
 
 /* Returns whether the service must stay on its node for now, because another one that is "after" it
- * or its colocation will leave first. Services that wait for each other do not wait. */
+ * or its colocation or deployment will leave first. Services that wait for each other do not wait.
+ */
 bool blx__awaits_dependent(struct blx__scene *scene, const struct blx__scene_service *service,
 	blx__will_leave *will_leave);
+
+/* The same for a drain before its deadline. It is in migration/scheduler/drain.c, which knows what
+ * can migrate. */
+bool blx__drain_awaits_dependent(
+	struct blx__scene *scene, const struct blx__scene_service *service);
 
 #endif

@@ -2,6 +2,7 @@
 #include "workload/leader/decide/copies/copies.h"
 
 #include "store/record/deployment/copy.h"
+#include "workload/leader/decide/stop_order.h"
 
 #include <stdio.h>
 
@@ -161,8 +162,17 @@ static bool awaits_replacement(const struct blx__copies *copies, const struct bl
 	       !is_replaced;
 }
 
-/* A leaving copy waits for its replacement. If none is coming, it goes as far as the minimum lets
- * it, but never as the last one. */
+static bool awaits_dependent(const struct blx__copies *copies, const struct blx__copy *copy)
+{
+	const struct blx__scene_node *node = blx__scene_owner_of(copies->scene, copy->service);
+
+	return node != NULL && node->draining && !node->is_lost &&
+	       !blx__scene_has_ended(copy->service) &&
+	       blx__drain_awaits_dependent(copies->scene, copy->service);
+}
+
+/* A leaving copy waits for the services on its node that are "after" it, and for its replacement.
+ * If none is coming, it goes as far as the minimum lets it, but never as the last one. */
 static void evacuate(struct blx__copies *copies)
 {
 	size_t minimum = copies->minimum > 0 ? copies->minimum : 1;
@@ -174,11 +184,15 @@ static void evacuate(struct blx__copies *copies)
 		if (copy->phase != BLX__COPY_LEAVING || awaits_replacement(copies, copy)) {
 			continue;
 		}
-		if (blx__copies_can_spare(
+		if (!blx__copies_can_spare(
 			    copies, copy, is_awaiting ? blx__rollout_size(copies) : minimum)) {
+			if (copies->starting + copies->ending == 0) {
+				blx__copies_wait_for_minimum(copies, copy, minimum);
+			}
+		} else if (awaits_dependent(copies, copy)) {
+			copies->awaits_dependent = true;
+		} else {
 			blx__copies_choose(copies, copy);
-		} else if (copies->starting + copies->ending == 0) {
-			blx__copies_wait_for_minimum(copies, copy, minimum);
 		}
 	}
 }

@@ -128,13 +128,14 @@ struct blx__copies {
 	int64_t reload_digest;                    /* of the target's sources; 0: none to reload */
 
 	size_t minimum;
-	unsigned last_number; /* of the copy that this look has created last */
-	bool is_blocked;      /* the target's template finds no node, or lacks an input */
-	bool awaits_host;     /* it is held, because a host has yet to check the target */
-	bool is_held;         /* a copy has its turn, but waits for its "after" or its program */
-	bool lacks_program;   /* the target finds no node, because a host cannot get its program */
-	bool has_unchecked;   /* some node is */
-	bool has_refusal;     /* some host has found that it could not start the target */
+	unsigned last_number;  /* of the copy that this look has created last */
+	bool is_blocked;       /* the target's template finds no node, or lacks an input */
+	bool awaits_host;      /* it is held, because a host has yet to check the target */
+	bool is_held;          /* a copy has its turn, but waits for its "after" or its program */
+	bool awaits_dependent; /* a drain leaves a copy until what is "after" it has gone */
+	bool lacks_program;    /* the target finds no node, because a host cannot get its program */
+	bool has_unchecked;    /* some node is */
+	bool has_refusal;      /* some host has found that it could not start the target */
 	struct blx__copies_lack lacks[BLX__TEMPLATE_ROLES];
 	bool is_promotable;  /* the target has its canaries, and they are healthy */
 	int waits_for;       /* enum blx__deployment_wait */

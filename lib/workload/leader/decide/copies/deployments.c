@@ -146,7 +146,7 @@ static int64_t rest_ns(const struct blx__copies *copies)
 		}
 		ns = copy->fault != BLX__UNIT_FAULT_NONE ? RECHECK_FAULT_NS : ns;
 	}
-	return copies->is_blocked || copies->is_held ? 0 : ns;
+	return copies->is_blocked || copies->is_held || copies->awaits_dependent ? 0 : ns;
 }
 
 static void note_figures(const struct blx__copies *copies)
