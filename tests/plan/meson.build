@@ -91,7 +91,7 @@ endforeach
 test('plan-vm-live-source-lost', plan_story, args: [files('vm-live-source-lost.story')], suite: 'unit')
 foreach name : ['adopted', 'fence', 'late-drain', 'later', 'removed', 'restart', 'return', 'room', 'ports-lag',
     'ports-auto',
-    'colocation-lag', 'namesake-lag', 'running-vm', 'stale-claim', 'stale-copies', 'stale-fence', 'stale-inputs', 'twins', 'twins-recovered']
+    'colocation-lag', 'namesake-lag', 'running-vm', 'stale-claim', 'stale-copies', 'stale-creation', 'stale-fence', 'stale-inputs', 'twins', 'twins-recovered']
   test('plan-sharded-' + name, plan_story, args: [files('sharded-' + name + '.story')], suite: 'unit')
 endforeach
 

@@ -123,31 +123,9 @@ bool blx__copies_is_excluded(
 	return (reasons_of(copies, copy, role) & lasting) != 0;
 }
 
-/* A leader that lags in a group can put two copies on one node. Its host gives the unit to one. */
-static bool has_lost_unit(const struct blx__copies *copies, const struct blx__copy *copy)
-{
-	if (copies->nodes[copy->node].records < 2 || copy->service->seen == BLX_SERVICE_RUNNING) {
-		return false;
-	}
-	for (const struct blx__copy *other = copies->list; other < copies->list + copies->count;
-		other++) {
-		const struct blx__scene_service *service = other->service;
-
-		if (other->node == copy->node && service->unit_hash == copy->service->unit_hash &&
-			service->seen == BLX_SERVICE_RUNNING &&
-			service->wanted == BLX_SERVICE_RUNNING && !service->is_withdrawn) {
-			return true;
-		}
-	}
-	return false;
-}
-
-/* True if the node can have only one copy, and another one runs or is an earlier staying one. */
+/* True if the node can have only one copy, and an earlier staying one is there. */
 static bool is_second(const struct blx__copies *copies, const struct blx__copy *copy)
 {
-	if (has_lost_unit(copies, copy)) {
-		return true;
-	}
 	if (copies->nodes[copy->node].copies == 0) {
 		return false;
 	}

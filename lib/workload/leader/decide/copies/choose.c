@@ -19,6 +19,12 @@ int blx__copies_compare_nodes(const struct blx__copies *copies, size_t a, size_t
 	return (int)nodes[nodes[a].zone].zone_copies - (int)nodes[nodes[b].zone].zone_copies;
 }
 
+bool blx__copies_is_one_per_node(const struct blx__copies *copies, int role)
+{
+	return copies->record.is_on_each_node ||
+	       blx__template_is_one_per_node(&copies->templates[role]);
+}
+
 /* A copy that has stopped still names the unit, so its record must be gone too. */
 static bool is_open(
 	const struct blx__copies *copies, int role, size_t node, const struct blx__copy *replaced)
@@ -31,9 +37,7 @@ static bool is_open(
 	if (copies->record.is_on_each_node && replaced != NULL) {
 		return freed > 0;
 	}
-	return copies->nodes[node].records == freed ||
-	       !(copies->record.is_on_each_node ||
-		       blx__template_is_one_per_node(&copies->templates[role]));
+	return copies->nodes[node].records == freed || !blx__copies_is_one_per_node(copies, role);
 }
 
 static bool is_sound(const struct blx__copies *copies, int role, size_t node)

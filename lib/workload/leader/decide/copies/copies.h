@@ -17,6 +17,7 @@
  *	reload.c       gives a copy with "reload" the contents of another version
  *	contents.c     keeps and drops their contents
  *	steps.c        the transactions
+ *	last_copy.c    keeps a leader that lags from creating a second copy on a node
  *	vip_record.c   the service that has the floating address
  *	invariants.c   what each decision must keep
  *
@@ -231,6 +232,9 @@ bool blx__copies_is_excluded(
 
 /* ---- choose.c ---- */
 
+/* Returns whether a copy of that template needs a node without another copy. */
+bool blx__copies_is_one_per_node(const struct blx__copies *copies, int role);
+
 /* Returns the node for a new copy: one where its version has not failed, then the one with the
  * fewest copies, then in the zone with the fewest, then with the most free resources. replaced is a
  * copy that counts as gone, or NULL. With a copy on each node, only its node is an option.
@@ -357,6 +361,13 @@ void blx__copies_rely_on_record(struct blx__hand *hand, const struct blx__copies
 bool blx__copies_name_is_taken(const struct blx__copies *copies, const char *name);
 bool blx__copy_is_at_rest(const struct blx__scene_service *service);
 void blx__copies_delete(struct blx__copies *copies, const struct blx__scene_service *service);
+
+/* ---- last_copy.c ---- */
+
+/* Adds to the creation of a copy that it fails if the node has one that the scene lacks. */
+void blx__last_copy_replace(struct blx__hand *hand, const char *deployment, const char *node);
+/* Adds to the deletion of a copy that its node's note goes with it. */
+void blx__last_copy_forget(struct blx__hand *hand, const char *deployment, const char *node);
 
 /* ---- vip_record.c ---- */
 

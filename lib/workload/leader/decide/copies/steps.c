@@ -111,6 +111,9 @@ bool blx__copies_create(struct blx__copies *copies, int role, size_t node)
 	blx__hand_begin_for(&hand, copies->scene, name);
 	blx__copies_rely_on_record(&hand, copies);
 	blx__hand_put(&hand, BLX_RECORD_SERVICE, name, copy, 0);
+	if (copies->scene->share.is_sharded && blx__copies_is_one_per_node(copies, role)) {
+		blx__last_copy_replace(&hand, copies->name, node_name);
+	}
 	if (copy->vm) {
 		put_vm(&hand, copies->versions[role], copy);
 	}
@@ -177,6 +180,7 @@ void blx__copies_delete(struct blx__copies *copies, const struct blx__scene_serv
 	if (service->vm) {
 		blx__hand_delete(&hand, BLX_RECORD_VM, service->name);
 	}
+	blx__last_copy_forget(&hand, copies->name, service->copy_node);
 	blx__scene_moved(copies->scene, service->name);
 	blx__hand_end(&hand, copies->moves, NULL);
 }
