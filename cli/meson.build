@@ -23,7 +23,7 @@ cli_verbs = files('acl/acl.c', 'apply/apply.c', 'apply/content.c', 'bench/bench.
   'migrate/moves.c',
   'node/allow.c',
   'node/check_list.c',
-  'node/dev.c', 'node/guard.c', 'node/launch.c', 'svc/unfenceable.c',
+  'node/dev.c', 'node/guard.c', 'node/launch.c', 'svc/unfenceable.c', 'svc/awaited.c',
   'node/node_list.c', 'node/node_run.c', 'node/nodes.c', 'place/place.c',
   'place/reservation.c', 'pool/pools.c', 'region/region_diff.c', 'region/region_pairs.c', 'region/regions.c',
   'setup/address.c', 'setup/config.c', 'setup/dns.c', 'setup/files.c', 'setup/host.c',

@@ -5,6 +5,7 @@
 #include "quote.h"
 #include "svc/data.h"
 #include "svc/unfenceable.h"
+#include "svc/awaited.h"
 #include "definition.h"
 
 /* ---- define, adopt -------------------------------------------------------------- */
@@ -322,6 +323,7 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 		out_table_add_field(&table, "failures", ctx_fill(ctx, root, "{failures}"));
 	}
 	out_table_add_field(&table, "detail", record_detail(root));
+	out_table_add_field(&table, "waits for", awaited_summary(ctx, root));
 	out_table_add_field(&table, "warning", warning_of(ctx, root));
 	out_table_add_field(&table, "warning", data_doubt(ctx, ctx->args.words[0], root));
 	out_table_add_field(&table, "definition", pending_restart_of(ctx, root));
@@ -345,6 +347,9 @@ VERB(svc_status, VERB_MEMBER)
 	int rv;
 
 	unfenceable_add(ctx, ctx->args.words[0], root);
+	if (json_object_get(root, "stale") == NULL) {
+		awaited_add(ctx, ctx->args.words[0], root);
+	}
 	rv = ctx->json ? out_json(ctx, json_incref(root))
 		       : print_status(ctx, service, root, &stale);
 	if (blx_record_count(service, "left") > 0) {

@@ -76,6 +76,9 @@ diagnosed "the service db waits for n1" b
 diagnosed "blixard node confirm-off" b
 expect 1 "its silent host" b svc status db
 [ "$(b svc status db -o json | jq .ready)" = false ] || fail "db is ready on a silent host"
+waits_for() { [ "$(b svc status "$1" -o json | jq -r .wait.for)" = "$2" ]; }
+until_true 20 waits_for db Confirmation
+until_true 20 waits_for held Maintenance
 expect 0 n1 b svc endpoints db # it may well run there
 for name in db cmd; do b svc set "$name" --without-quorum failover; done
 all_run db cmd held born

@@ -6,6 +6,7 @@
 #include "inputs.h"
 #include "ports.h"
 #include "stops.h"
+#include "waits.h"
 #include "programs.h"
 #include "store/record/service/leftovers.h"
 #include "store/record/service/definition.h"
@@ -515,6 +516,9 @@ const struct fact facts[] = {
 	{"the directory * on * has * writes", data_dir_has_writes},
 	{"the directory * on * is *", data_dir_has_state},
 	{"the directory * on * has the serial *", data_dir_has_serial},
+	{"the leader awaits nothing of *", wait_is_none},
+	{"the wait of * is * without a deadline", wait_has_no_deadline},
+	{"the wait of * is * with * to * s left", wait_has_left},
 	{"* stops before nothing on *", stop_precedes_nothing},
 	{"* stops before * on *", stop_precedes},
 	{"* was stopped with a raised timeout of * ms on *", stop_has_timeout},

@@ -17,7 +17,7 @@ plan_cluster = static_library('blx-plan-cluster', files('cluster.c', 'copies.c',
 plan_fleet = [fixtures['feed'], fixtures['fleet']]
 
 plan_story = executable('plan-story', files('colocation.c', 'data_phrases.c', 'facts.c', 'inputs.c', 'jobs.c',
-    'port_phrases.c', 'stops.c',
+    'port_phrases.c', 'stops.c', 'waits.c',
     'period.c', 'plans.c', 'story.c'),
   link_whole: plan_fleet + [plan_cluster], kwargs: member_args,
   link_args: oracle_link_args + ['-Wl,--wrap=blx__leftovers_read,--wrap=blx__scene_recovery_update'])
@@ -27,7 +27,7 @@ foreach name : [
     'adoption-again', 'adoption-no-member', 'bus-away', 'forgotten-host', 'stop-hangs', 'unclaimed-node',
     'copies-evicted', 'copies-fault-ends', 'data-rejoined', 'fence-time-reboot', 'first-start-forbidden',
     'gate-timeout', 'job-late-start',
-    'upgrade', 'stop-order', 'stop-order-copies', 'stop-order-deadline', 'stop-order-jobs', 'stop-raised', 'stop-raised-copies',
+    'upgrade', 'waits', 'stop-order', 'stop-order-copies', 'stop-order-deadline', 'stop-order-jobs', 'stop-raised', 'stop-raised-copies',
     'pinned-down', 'ports', 'ports-colocation', 'ports-copies', 'ports-floating', 'ports-shared',
     'job-args', 'job-retries', 'job-retries-lost',
     'ports-auto', 'ports-auto-by-hand', 'ports-auto-copies', 'ports-auto-gained', 'ports-auto-returns',

@@ -235,6 +235,7 @@ static const struct performer {
 	[BLX__OP_CAN_RUN] = {.answer = blx__modules_answer},
 	[BLX__OP_ALLOW_LIST] = {.answer = blx__modules_answer},
 	[BLX__OP_PREFLIGHT] = {.answer = blx__modules_answer},
+	[BLX__OP_SERVICE_WAIT] = {.lead = blx__modules_lead, .answer = blx__modules_answer},
 	[BLX__OP_RELEASE] = {.is_fresh = true, .answer = blx__modules_answer},
 	[BLX__OP_CALL] = {.answer = answer_call},
 	[BLX__OP_UPDATE] = {.lead = lead_change},

@@ -129,6 +129,18 @@ static bool need_can_run(
 	       blx__key_child("a service", ":services", service, &need->key, NULL) == 0;
 }
 
+static bool need_service_wait(
+	struct blx__group *group, const struct blx__request *request, struct need *need)
+{
+	struct blx__reader reader = blx__reader_of(request->body, request->body_len);
+	BLX__CLEANUP_FREE char *service = blx__get_text(&reader, BLX_NAME_SIZE - 1);
+
+	(void)group;
+	need->right = BLX__RIGHT_READ;
+	return service != NULL &&
+	       blx__key_child("a service", ":services", service, &need->key, NULL) == 0;
+}
+
 /* A host's list names the units and programs of all teams. */
 static bool need_allow_list(
 	struct blx__group *group, const struct blx__request *request, struct need *need)
@@ -215,6 +227,7 @@ static const struct {
 	{BLX__OP_CAN_RUN, need_can_run},
 	{BLX__OP_ALLOW_LIST, need_allow_list},
 	{BLX__OP_PREFLIGHT, need_preflight},
+	{BLX__OP_SERVICE_WAIT, need_service_wait},
 	{BLX__OP_RELEASE, need_release},
 	{BLX__OP_CALL, need_call},
 	{BLX__OP_METRICS, need_metrics},

@@ -48,6 +48,7 @@ static const struct blx__op_row rows[] = {
 	[BLX__OP_CAN_RUN] = {"can-run", CLIENT | FORWARDS, NAMED, KEY},
 	[BLX__OP_ALLOW_LIST] = {"allow-list", CLIENT | FORWARDS, NAMED, KEY},
 	[BLX__OP_PREFLIGHT] = {"preflight", CLIENT | FORWARDS, NAMED, KEY},
+	[BLX__OP_SERVICE_WAIT] = {"service-wait", CLIENT | FORWARDS, LEADER, KEY},
 	[BLX__OP_RELEASE] = {"release", CLIENT | FORWARDS, NAMED, KEY},
 	[BLX__OP_CALL] = {"call", CLIENT | FORWARDS, NAMED, KEY, WRITES},
 	[BLX__OP_UPDATE] = {"update", CLIENT | FORWARDS, LEADER, WRITES},

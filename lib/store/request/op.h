@@ -64,7 +64,9 @@ enum blx__op {
 	BLX__OP_ALLOW_LIST = 41,
 	/* From version 6: node, JSON text (service/preflight.h); performed by that node; answer:
 	 * JSON text */
-	BLX__OP_PREFLIGHT = 42
+	BLX__OP_PREFLIGHT = 42,
+	/* From version 7: service; answer: what the leader waits for, as JSON text */
+	BLX__OP_SERVICE_WAIT = 43
 };
 
 /* The body of BLX__OP_SNAP_MAKE for a backup that no majority need confirm. */

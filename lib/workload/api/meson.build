@@ -18,6 +18,7 @@ lib_workload_api_service = static_library('blx-workload-api-service',
     'exec.c', 'exec_relay.c',
     'obstacles/hosts.c', 'obstacles/inquiry.c', 'obstacles/names.c', 'obstacles/node_fields.c',
     'obstacles/nodes.c', 'obstacles/obstacles.c', 'obstacles/ports.c', 'obstacles/subjects.c',
+    'obstacles/waits.c',
     'service_release.c'),
   dependencies: [dep_jansson, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -3,8 +3,12 @@
 
 #include "client/kit/leave.h"
 #include "cluster/group/group.h"
+#include "core/base/codec.h"
 #include "core/base/mem.h"
+#include "core/base/time.h"
+#include "store/kv/json.h"
 #include "workload/host/run/sources_file.h"
+#include "workload/leader/loop/explain.h"
 #include "workload/member/measures.h"
 #include "workload/member/host.h"
 #include "store/request/op.h"
@@ -40,6 +44,50 @@ static void answer_allow_list(struct blx__module *module, struct blx__request *r
 static void answer_preflight(struct blx__module *module, struct blx__request *request)
 {
 	blx__steward_preflight(&migration_of(module)->steward, request);
+}
+
+static void lead_service_wait(struct blx__module *module, struct blx__request *request)
+{
+	blx__group_read(migration_of(module)->overseer.group, request);
+}
+
+/* NULL: out of memory. */
+static json_t *wait_json(const struct blx__service_wait *wait)
+{
+	json_t *root = wait->name == NULL ? json_object()
+					  : json_pack("{s:s, s:s, s:s}", "for", wait->name, "node",
+						    wait->node, "text", wait->text);
+
+	if (wait->name != NULL && wait->left_ns != BLX__NO_DEADLINE &&
+		json_object_set_new(
+			root, "left_ms", json_integer(wait->left_ns / BLX__NS_PER_MS)) != 0) {
+		json_decref(root);
+		return NULL;
+	}
+	return root;
+}
+
+static void answer_service_wait(struct blx__module *module, struct blx__request *request)
+{
+	struct blx__reader reader = blx__reader_of(request->body, request->body_len);
+	BLX__CLEANUP_FREE char *name = blx__get_text(&reader, BLX_NAME_SIZE - 1);
+	BLX__CLEANUP_FREE char *text = NULL;
+	struct blx__service_wait wait;
+	json_t *root;
+	int rv = name != NULL && blx__reader_done(&reader)
+			 ? blx__reconcile_explain(
+				   &migration_of(module)->overseer.reconcile, name, &wait)
+			 : BLX_EINVAL;
+
+	if (rv != 0) {
+		blx__request_fail(
+			request, rv, "ask what a service waits for: %s", blx_strerror(rv));
+		return;
+	}
+	root = wait_json(&wait);
+	text = blx__json_text(root, JSON_COMPACT);
+	json_decref(root);
+	blx__request_finish_text(request, text);
 }
 
 static void migration_tick(struct blx__module *module)
@@ -187,6 +235,7 @@ static const struct blx__module_operation operations[] = {
 	{.op = BLX__OP_CAN_RUN, .answer = answer_can_run},
 	{.op = BLX__OP_ALLOW_LIST, .answer = answer_allow_list},
 	{.op = BLX__OP_PREFLIGHT, .answer = answer_preflight},
+	{.op = BLX__OP_SERVICE_WAIT, .lead = lead_service_wait, .answer = answer_service_wait},
 };
 
 static const struct blx__drain_calls drain_calls = {blx_host_drain, blx_host_drain_wait};

@@ -9,7 +9,8 @@
  *	hosts.c      what those hosts lack: lines of their lists, keys, units, programs and users
  *	nodes.c      whether enough nodes remain
  *
- * node_fields.c judges the fields of nodes. inquiry.c has the reads and the result.
+ * node_fields.c judges the fields of nodes, and waits.c asks the leader. inquiry.c has the reads
+ *and the result.
  */
 #ifndef BLX_API_INQUIRY_H
 #define BLX_API_INQUIRY_H
@@ -114,6 +115,11 @@ void blx__inquiry_add(
 /* Takes the obstacle of a node, and merges it with an equal one in *list, which may be NULL. */
 void blx__inquiry_add_on(
 	struct inquiry *inquiry, json_t **list, const char *node, json_t *obstacle);
+
+/* ---- waits.c ---- */
+
+/* Adds "waits" to the result, if the question has that key. */
+void blx__obstacles_of_waits(struct inquiry *inquiry, json_t *result);
 
 /* ---- subjects.c ---- */
 

@@ -15,7 +15,7 @@
 
 static bool is_valid(json_t *question)
 {
-	static const char *const keys[] = {"services", "kept", "files", "moves", "nodes"};
+	static const char *const keys[] = {"services", "kept", "files", "moves", "nodes", "waits"};
 	size_t known = blx__string_is(question, "kept", "all");
 
 	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
@@ -54,10 +54,14 @@ static void judge_subject(struct inquiry *inquiry, struct subject *subject)
 	}
 }
 
-static void judge(struct inquiry *inquiry)
+static void judge(struct inquiry *inquiry, json_t *result)
 {
 	if (inquiry->client != NULL) {
 		read_version(inquiry);
+	}
+	blx__obstacles_of_waits(inquiry, result);
+	if (json_object_get(result, "waits") != NULL && json_object_size(inquiry->question) == 1) {
+		return; /* nothing needs the model */
 	}
 	blx__subjects_read(inquiry);
 	blx__inquiry_read_model(inquiry);
@@ -129,7 +133,7 @@ static char *answer(struct inquiry *inquiry)
 
 	if (root != NULL && inquiry->by_name != NULL && inquiry->values != NULL &&
 		inquiry->service != NULL) {
-		judge(inquiry);
+		judge(inquiry, root);
 		add_messages(inquiry);
 		blx__inquiry_note_json(
 			inquiry, json_object_set_new(root, "unchecked", count_unchecked(inquiry)));
@@ -155,7 +159,7 @@ int blx_service_obstacles(blx_client *client, const char *question, uint32_t tim
 		json_decref(inquiry.question);
 		return blx__error_set(error, BLX_EINVAL,
 			"find obstacles: needs ret_json, and a JSON object with the objects "
-			"services, kept, files, moves or nodes");
+			"services, kept, files, moves, nodes or waits");
 	}
 	/* The doctor must answer without a quorum. Other callers may just have changed something.
 	 */

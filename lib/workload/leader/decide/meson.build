@@ -16,7 +16,7 @@ lib_scheduler = static_library('blx-scheduler',
     'place/service.c', 'place/vip.c',
     'scene/queue.c', 'scene/recovery.c', 'scene/roll.c', 'scene/scene.c', 'scene/scene_entries.c',
     'scene/scene_index.c', 'scene/scene_update.c', 'scene/settled.c',
-    'service/situation.c', 'service/table.c',
+    'service/awaited.c', 'service/situation.c', 'service/table.c',
     'vm/claims.c', 'vm/hand_vm.c', 'vm/live.c', 'vm/reservations.c', 'vm/vm.c'),
   dependencies: [dep_jansson],
   include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

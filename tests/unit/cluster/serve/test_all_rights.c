@@ -43,7 +43,7 @@ Test(all_rights, each_operation_has_a_decision)
 		/* release takes "svc", and call reaches only the functions of a member's program.
 		 * lease-renew keeps what is there. The others read. */
 		[BLX__NEEDS_KEY] = "get lease-renew view can-run allow-list release call metrics "
-				   "shards locate preflight",
+				   "shards locate preflight service-wait",
 		/* The tests below have the writes and the channels. The others read. */
 		[BLX__NEEDS_ROWS] = "write list watch sql channel",
 		[BLX__NEEDS_PAIR] = "region-feed region-fence region-greet",

@@ -237,6 +237,13 @@ Test(permit, function_has_a_path_for_rules, .init = begin, .fini = end)
 	cr_assert_eq(two_names(BLX__OP_CALL, "n1", "backup"), BLX_EPERM);
 }
 
+Test(permit, the_wait_of_a_service_needs_the_right_to_read_it, .init = begin, .fini = end)
+{
+	allow("/:services/a-*", "read");
+	cr_assert_eq(two_names(BLX__OP_SERVICE_WAIT, "a-web", ""), 1);
+	cr_assert_eq(two_names(BLX__OP_SERVICE_WAIT, "b-web", ""), BLX_EPERM);
+}
+
 Test(permit, a_hosts_list_needs_the_right_to_read_all_services, .init = begin, .fini = end)
 {
 	allow("/:services/a-*", "read");

@@ -156,13 +156,20 @@ bool blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms)
 		       blx__fence_ns(BLX__LEASE_MAX_MS, stop_ms, scene->margin_ns);
 }
 
+int64_t blx__scene_fence_ns(const struct blx__scene *scene,
+	const struct blx__scene_service *service, const struct blx__scene_node *node)
+{
+	/* No lease is confirmed for a node without a record, but an earlier lease may still run. */
+	int64_t lease_ms = node != NULL && node->lease_ms > 0 ? node->lease_ms : BLX__LEASE_MAX_MS;
+
+	return blx__fence_ns(lease_ms, service->fence_ms, scene->margin_ns);
+}
+
 /* A recovered record may have an outdated promise, so that wait counts with the stop timeout. */
 bool blx__scene_is_fenced(
 	struct blx__scene *scene, const struct blx__scene_service *service, const char *name)
 {
 	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
-	/* No lease is confirmed for a node without a record, but an earlier lease may still run. */
-	int64_t lease_ms = node != NULL && node->lease_ms > 0 ? node->lease_ms : BLX__LEASE_MAX_MS;
 
 	PRE(service->fence_ms > 0 && service->fence_ms <= service->stop_agreed);
 
@@ -181,8 +188,7 @@ bool blx__scene_is_fenced(
 		       blx__scene_has_lapsed(service, node);
 	}
 	return (blx__scene_has_outlived(scene, service->stop_agreed) &&
-		scene->kept_ago(name, scene->data) >=
-			blx__fence_ns(lease_ms, service->fence_ms, scene->margin_ns));
+		scene->kept_ago(name, scene->data) >= blx__scene_fence_ns(scene, service, node));
 }
 
 bool blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service)

@@ -480,6 +480,10 @@ blx_place_model *blx__scene_model(struct blx__scene *scene);
  */
 int64_t blx__fence_ns(int64_t lease_ms, int64_t stop_ms, int64_t margin_ns);
 
+/* The same for the service on that node; NULL: the node has no record. */
+int64_t blx__scene_fence_ns(const struct blx__scene *scene,
+	const struct blx__scene_service *service, const struct blx__scene_node *node);
+
 /* True if no host of the cluster before the recovery can still run a service with that time to
  * stop. The leader hears none of those hosts, so it counts the longest lease from when it began
  * to lead. */
