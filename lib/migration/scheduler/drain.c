@@ -31,11 +31,6 @@
 /* How long a failed migration counts against its target. */
 #define SHUN_NS (3600 * BLX__NS_PER_S)
 
-struct leavers {
-	const struct blx__leaver *list;
-	size_t count;
-};
-
 static bool can_migrate(const struct blx__scene_service *service)
 {
 	return blx__scene_may_move(service, BLX__MOVE_PLANNED);
@@ -206,17 +201,18 @@ static size_t leaving(const struct blx__scene *scene, const char *node)
 
 /* Returns the service after last, ordered by priority (highest first) and then by name. */
 static const struct blx__scene_service *next_to_leave(const struct blx__scene *scene,
-	struct leavers leavers, const char *node, const struct blx__scene_service *last)
+	struct blx__relocations relocations, const char *node,
+	const struct blx__scene_service *last)
 {
 	const struct blx__scene_service *next = NULL;
 
-	for (size_t i = 0; i < leavers.count; i++) {
-		const struct blx__scene_service *service = leavers.list[i].service;
+	for (size_t i = 0; i < relocations.count; i++) {
+		const struct blx__scene_service *service = relocations.list[i].service;
 		bool behind = last == NULL || service->priority < last->priority ||
 			      (service->priority == last->priority &&
 				      strcmp(service->name, last->name) > 0);
 
-		if (behind && leavers.list[i].act == BLX__ACT_DRAIN &&
+		if (behind && relocations.list[i].act == BLX__ACT_DRAIN &&
 			strcmp(service->owner, node) == 0 &&
 			!blx__colocation_is_migrating(scene, service) &&
 			!went_wrong(scene, service, AGAIN_AFTER_NS) &&
@@ -244,7 +240,7 @@ const char *blx__drain_obstacle(struct blx__scene *scene, const struct blx__scen
 
 /* A dependent that cannot leave keeps nothing on the node. One that migrates may need the others
  * until it is ready at its target. */
-static bool will_leave(
+bool blx__drain_will_leave(
 	struct blx__scene *scene, const struct blx__scene_service *service, const char *node)
 {
 	const struct blx__scene_deployment *deployment =
@@ -271,12 +267,8 @@ static bool will_leave(
 	return can_migrate(service) && blx__drain_obstacle(scene, service) == NULL;
 }
 
-bool blx__drain_awaits_dependent(struct blx__scene *scene, const struct blx__scene_service *service)
-{
-	return blx__awaits_dependent(scene, service, will_leave);
-}
-
-static void plan_drains(struct blx__scene *scene, struct leavers leavers, struct blx__moves *moves)
+static void plan_drains(
+	struct blx__scene *scene, struct blx__relocations relocations, struct blx__moves *moves)
 {
 	const struct blx__scene_service *service = NULL;
 	size_t i;
@@ -291,8 +283,9 @@ static void plan_drains(struct blx__scene *scene, struct leavers leavers, struct
 		count = leaving(scene, node->name);
 		service = NULL;
 		while (count < scene->drain_parallel && !blx__moves_full(moves) &&
-			(service = next_to_leave(scene, leavers, node->name, service)) != NULL) {
-			count += !blx__drain_awaits_dependent(scene, service) &&
+			(service = next_to_leave(scene, relocations, node->name, service)) !=
+				NULL) {
+			count += !blx__awaits_dependent(scene, service, blx__drain_will_leave) &&
 				 plan_migration(scene, moves, service, "drain");
 		}
 	}
@@ -384,24 +377,25 @@ void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves)
 
 /* ---- the services of the table ---------------------------------------------------- */
 
-void blx__plan_leavers(struct blx__scene *scene, const struct blx__leaver *leavers, size_t count,
-	struct blx__moves *moves)
+void blx__plan_relocations(
+	struct blx__scene *scene, struct blx__relocations relocations, struct blx__moves *moves)
 {
 	size_t left = CHECKED_MAX;
 
-	for (size_t i = 0; i < count && !blx__moves_full(moves); i++) {
-		if (leavers[i].act == BLX__ACT_FIND_CARRIER &&
-			is_movable(scene, leavers[i].service, NO_CARRIER_WAIT_NS)) {
-			(void)plan_migration(scene, moves, leavers[i].service, "no carrier");
+	for (size_t i = 0; i < relocations.count && !blx__moves_full(moves); i++) {
+		if (relocations.list[i].act == BLX__ACT_FIND_CARRIER &&
+			is_movable(scene, relocations.list[i].service, NO_CARRIER_WAIT_NS)) {
+			(void)plan_migration(
+				scene, moves, relocations.list[i].service, "no carrier");
 		}
 	}
-	if (count > 0) {
-		plan_drains(scene, (struct leavers){leavers, count}, moves);
+	if (relocations.count > 0) {
+		plan_drains(scene, relocations, moves);
 	}
-	for (size_t i = 0; i < count && left > 0 && !blx__moves_full(moves); i++) {
-		if (leavers[i].act == BLX__ACT_JOIN_PARTNER &&
-			is_movable(scene, leavers[i].service, AGAIN_AFTER_NS)) {
-			left -= !relocate(scene, moves, leavers[i].service);
+	for (size_t i = 0; i < relocations.count && left > 0 && !blx__moves_full(moves); i++) {
+		if (relocations.list[i].act == BLX__ACT_JOIN_PARTNER &&
+			is_movable(scene, relocations.list[i].service, AGAIN_AFTER_NS)) {
+			left -= !relocate(scene, moves, relocations.list[i].service);
 		}
 	}
 }

@@ -403,7 +403,7 @@ static size_t decide(struct world *world, enum pass pass)
 	before = *view;
 	report_preflights(world);
 	look(world, pass == AFTER_DEADLINE);
-	blx__plan_deployments(&scene, &moves);
+	blx__plan_deployments(&scene, blx__drain_will_leave, &moves);
 	count = moves.count;
 	since = revision;
 	for (size_t i = 0; i < count && (i == 0 || pass != CUT_SHORT); i++) {

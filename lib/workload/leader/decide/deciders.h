@@ -10,7 +10,10 @@
 #ifndef BLX_PLAN_DECIDERS_H
 #define BLX_PLAN_DECIDERS_H
 
+#include "core/base/mem.h"
 #include "workload/leader/decide/hand.h"
+#include "workload/leader/decide/place/service.h"
+#include "workload/leader/decide/stop_order.h"
 
 /* Removes a host from the records of services when another member has taken its node. It comes
  * before all deciders that move services. */
@@ -19,8 +22,13 @@ void blx__plan_namesakes(struct blx__scene *scene, struct blx__moves *moves);
 /* Advances each migration by one step. */
 void blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves);
 
-/* Takes the action of each service's rule (service/table.h): at most one move for a service. */
-void blx__plan_services(struct blx__scene *scene, struct blx__moves *moves);
+/* Takes the action of each service's rule (service/table.h): at most one move for a service.
+ * Returns those whose rules ask for a migration. The caller frees the list. */
+struct blx__relocations blx__plan_services(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Requests these migrations, as far as their limits allow. */
+void blx__plan_relocations(
+	struct blx__scene *scene, struct blx__relocations relocations, struct blx__moves *moves);
 
 /* Keeps a reservation for each VM that has a node. It comes before blx__plan_vms(), so that a
  * client that waits for the VM's state finds the reservation that goes with it. */
@@ -36,8 +44,13 @@ void blx__plan_drain_outcomes(struct blx__scene *scene, struct blx__moves *moves
 /* Moves services whose constraints no longer hold where they are, one at a time. */
 void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves);
 
-/* Creates, replaces and ends the copies of deployments (copies/copies.h). */
-void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves);
+/* Returns whether the service will leave the drained node before the drain's deadline. */
+blx__will_leave blx__drain_will_leave;
+
+/* Creates, replaces and ends the copies of deployments (copies/copies.h). On a drained node, a copy
+ * stays for each service that is "after" it and will leave. */
+void blx__plan_deployments(
+	struct blx__scene *scene, blx__will_leave *will_leave, struct blx__moves *moves);
 
 /* Starts and stops the services of jobs. It must come before blx__plan_services(), which would fail
  * a run over that has begun. */
@@ -76,6 +89,8 @@ void blx__plan_outcomes(struct blx__scene *scene, struct blx__moves *moves);
 /* Asks all deciders. Earlier ones come first where two would move the same service. */
 static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *moves)
 {
+	struct blx__relocations relocations;
+
 	blx__plan_lapses(scene, moves);
 	if (scene->share.has_gaps) {
 		return; /* not all that is on a node has a use (service/use.h) */
@@ -83,12 +98,14 @@ static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *mo
 	blx__plan_namesakes(scene, moves);
 	blx__plan_migrations(scene, moves);
 	blx__plan_jobs(scene, moves);
-	blx__plan_services(scene, moves);
+	relocations = blx__plan_services(scene, moves);
+	blx__plan_relocations(scene, relocations, moves);
+	blx__free(relocations.list);
 	blx__plan_reservations(scene, moves);
 	blx__plan_vms(scene, moves);
 	if (!scene->share.is_remote) { /* their limits are for the whole cluster */
 		blx__plan_rebalance(scene, moves);
-		blx__plan_deployments(scene, moves);
+		blx__plan_deployments(scene, blx__drain_will_leave, moves);
 	}
 	blx__plan_departed(scene, moves);
 	blx__plan_recovered(scene, moves);

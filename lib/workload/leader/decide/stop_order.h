@@ -26,9 +26,4 @@ typedef bool blx__will_leave(
 bool blx__awaits_dependent(struct blx__scene *scene, const struct blx__scene_service *service,
 	blx__will_leave *will_leave);
 
-/* The same for a drain before its deadline. It is in migration/scheduler/drain.c, which knows what
- * can migrate. */
-bool blx__drain_awaits_dependent(
-	struct blx__scene *scene, const struct blx__scene_service *service);
-
 #endif

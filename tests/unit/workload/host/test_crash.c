@@ -150,7 +150,7 @@ static void leader_step(void)
 			     blx__machine_revision(fleet.feed.machine), (int64_t)fleet.now_ns,
 			     kept_ago, NULL),
 		0);
-	blx__plan_services(&world.scene, &moves);
+	blx__free(blx__plan_services(&world.scene, &moves).list);
 	for (i = 0; i < moves.count; i++) {
 		cr_assert_eq(feed_apply(&fleet.feed, &moves.list[i].txn), 0);
 		world.moves++;

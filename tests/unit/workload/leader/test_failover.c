@@ -89,7 +89,7 @@ static void look(void)
 	cr_assert_eq(blx__scene_look(
 			     &world.scene, world.tree, world.revision, world.now, kept_ago, NULL),
 		0);
-	blx__plan_services(&world.scene, moves);
+	blx__free(blx__plan_services(&world.scene, moves).list);
 	world.moves = moves->count;
 	for (i = 0; i < moves->count; i++) {
 		apply(&moves->list[i]);

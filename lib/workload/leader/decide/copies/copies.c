@@ -2,7 +2,6 @@
 #include "workload/leader/decide/copies/copies.h"
 
 #include "store/record/deployment/copy.h"
-#include "workload/leader/decide/stop_order.h"
 
 #include <stdio.h>
 
@@ -168,7 +167,7 @@ static bool awaits_dependent(const struct blx__copies *copies, const struct blx_
 
 	return node != NULL && node->draining && !node->is_lost &&
 	       !blx__scene_has_ended(copy->service) &&
-	       blx__drain_awaits_dependent(copies->scene, copy->service);
+	       blx__awaits_dependent(copies->scene, copy->service, copies->will_leave);
 }
 
 /* A leaving copy waits for the services on its node that are "after" it, and for its replacement.

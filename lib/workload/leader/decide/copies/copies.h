@@ -30,6 +30,7 @@
 
 #include "core/base/time.h"
 #include "workload/leader/decide/hand.h"
+#include "workload/leader/decide/stop_order.h"
 #include "store/record/deployment/deployment.h"
 
 #define BLX__NO_NODE SIZE_MAX
@@ -97,6 +98,7 @@ struct blx__copies_lack {
 struct blx__copies {
 	struct blx__scene *scene;
 	struct blx__moves *moves;
+	blx__will_leave *will_leave; /* NULL if the deployment was removed */
 	const char *name;
 	struct blx__scene_deployment *entry; /* NULL: the deployment was removed */
 	struct blx__deployment record;       /* zeroed without an entry, except for its update */

@@ -206,7 +206,7 @@ static bool begin_decision(struct blx__copies *copies)
 /* entry NULL: the deployment was removed. Returns how long it may rest. An unreadable record
  * leaves the copies as they are. */
 static int64_t decide(struct blx__scene *scene, struct blx__moves *moves, const char *name,
-	struct blx__scene_deployment *entry)
+	struct blx__scene_deployment *entry, blx__will_leave *will_leave)
 {
 	BLX__CLEANUP_FREE struct blx__copies *copies = blx__calloc(1, sizeof *copies);
 	struct range range = range_of(scene, name);
@@ -218,6 +218,7 @@ static int64_t decide(struct blx__scene *scene, struct blx__moves *moves, const 
 	}
 	copies->scene = scene;
 	copies->moves = moves;
+	copies->will_leave = will_leave;
 	copies->name = name;
 	copies->entry = entry;
 	copies->vip = blx__vip_of(scene, name);
@@ -257,7 +258,7 @@ static void end_orphans(struct blx__scene *scene, struct blx__moves *moves)
 		name[strcspn(name, ".")] = '\0';
 		if (blx__scene_deployment_of(scene, service) == NULL) {
 			(void)note_copies(scene, range_of(scene, name));
-			(void)decide(scene, moves, name, NULL);
+			(void)decide(scene, moves, name, NULL, NULL);
 		}
 	}
 }
@@ -268,7 +269,8 @@ static bool has_rested(const struct blx__scene *scene, const struct blx__scene_d
 	       entry->rest_ns;
 }
 
-void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves)
+void blx__plan_deployments(
+	struct blx__scene *scene, blx__will_leave *will_leave, struct blx__moves *moves)
 {
 	size_t first = scene->next_deployment;
 	size_t left = DECIDED_MAX;
@@ -295,7 +297,7 @@ void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves)
 			left--;
 			scene->next_deployment = at + 1;
 			entry->digest = digest;
-			entry->rest_ns = decide(scene, moves, entry->name, entry);
+			entry->rest_ns = decide(scene, moves, entry->name, entry, will_leave);
 			(void)blx__waits_begin(
 				scene->waits, BLX__WAIT_RECHECK, entry->name, entry->revision, 0);
 		}

@@ -300,8 +300,7 @@ static void place_all(struct blx__scene *scene, struct needs *needs, struct blx_
 /* What the loop over the services leaves for its end. */
 struct pending {
 	struct needs needs;
-	struct blx__leaver *leavers;
-	size_t leavers_count;
+	struct blx__relocations relocations;
 };
 
 static bool is_migration(enum blx__act act)
@@ -367,8 +366,8 @@ static void act(struct blx__scene *scene, const struct blx__scene_service *servi
 	case BLX__ACT_DRAIN:
 	case BLX__ACT_FIND_CARRIER:
 	case BLX__ACT_JOIN_PARTNER:
-		pending->leavers[pending->leavers_count++] =
-			(struct blx__leaver){service, rule->act};
+		pending->relocations.list[pending->relocations.count++] =
+			(struct blx__relocation){service, rule->act};
 		break;
 	case BLX__ACT_FORGET_HOST: /* blx__plan_namesakes(), which precedes migrations and jobs */
 	case BLX__ACT_REST:
@@ -380,23 +379,23 @@ static void act(struct blx__scene *scene, const struct blx__scene_service *servi
 	}
 }
 
-void blx__plan_services(struct blx__scene *scene, struct blx__moves *moves)
+struct blx__relocations blx__plan_services(struct blx__scene *scene, struct blx__moves *moves)
 {
 	size_t count = scene->rolls[BLX__SCENE_SERVICES].due_count;
 	BLX__CLEANUP_FREE struct need *needs = blx__malloc((count + 1) * sizeof *needs);
-	BLX__CLEANUP_FREE struct blx__leaver *leavers = blx__malloc((count + 1) * sizeof *leavers);
-	struct pending pending = {.needs.list = needs, .leavers = leavers};
+	struct pending pending = {.needs.list = needs,
+		.relocations.list = blx__malloc((count + 1) * sizeof *pending.relocations.list)};
 	const struct blx__scene_service *service;
 
-	if (needs == NULL || leavers == NULL) {
-		return;
+	if (needs == NULL || pending.relocations.list == NULL) {
+		return pending.relocations;
 	}
 	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
 		if (may_act(scene, service)) {
 			act(scene, service, moves, &pending);
 		}
 	}
-	INVARIANT(pending.needs.count + pending.leavers_count <= count);
+	INVARIANT(pending.needs.count + pending.relocations.count <= count);
 	place_all(scene, &pending.needs, moves);
-	blx__plan_leavers(scene, leavers, pending.leavers_count, moves);
+	return pending.relocations;
 }

@@ -6,14 +6,15 @@
 #include "workload/leader/decide/hand.h"
 
 /* A service whose rule asks for a migration. */
-struct blx__leaver {
+struct blx__relocation {
 	const struct blx__scene_service *service;
 	enum blx__act act;
 };
 
-/* Requests the migrations of these services, as far as their limits allow. The list is sorted by
- * name. */
-void blx__plan_leavers(struct blx__scene *scene, const struct blx__leaver *leavers, size_t count,
-	struct blx__moves *moves);
+/* The services that a pass leaves to blx__plan_relocations(), sorted by name. */
+struct blx__relocations {
+	struct blx__relocation *list; /* owned */
+	size_t count;
+};
 
 #endif
