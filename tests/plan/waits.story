@@ -7,7 +7,9 @@ given host b
 then the waiver of db is InEffect within 2 s
 then the leader awaits nothing of web
 when host a is cut off
-when 12 s pass
+when 7 s pass
+then the wait of web is Renewal with 1 to 3 s left
+when 5 s pass
 then the wait of web is Fence with 6 to 8 s left
 then the wait of db is Confirmation without a deadline
 when 4 s pass

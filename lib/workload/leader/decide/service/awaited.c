@@ -2,6 +2,7 @@
 #include "workload/leader/decide/service/awaited.h"
 
 #include "core/base/assert.h"
+#include "core/base/time.h"
 #include "workload/leader/decide/service/situation.h"
 
 #include <stdio.h>
@@ -61,6 +62,27 @@ static int64_t left_ns_of(const struct blx__scene *scene, const struct blx__scen
 	return BLX__NO_DEADLINE;
 }
 
+/* No rule changes until a silent owner is lost, but that is what an operator asks about. */
+static bool awaits_renewal(const struct blx__scene *scene, const struct blx__scene_node *owner,
+	int64_t age_ns, struct blx__service_wait *ret_wait)
+{
+	int64_t silent_ns;
+
+	if (owner == NULL || owner->is_lost || owner->lease_ms == 0) {
+		return false;
+	}
+	silent_ns = scene->kept_ago(owner->name, scene->data);
+	if (silent_ns < owner->lease_ms * BLX__NS_PER_MS) {
+		return false;
+	}
+	*ret_wait = (struct blx__service_wait){
+		.name = "Renewal", .left_ns = left_of(scene->limits.failed_ns, silent_ns, age_ns)};
+	(void)snprintf(ret_wait->node, sizeof ret_wait->node, "%s", owner->name);
+	(void)snprintf(ret_wait->text, sizeof ret_wait->text,
+		"%s to renew its lease, or to count as lost", owner->name);
+	return true;
+}
+
 void blx__service_wait_of(struct blx__scene *scene, const struct blx__scene_service *service,
 	int64_t age_ns, struct blx__service_wait *ret_wait)
 {
@@ -69,6 +91,10 @@ void blx__service_wait_of(struct blx__scene *scene, const struct blx__scene_serv
 	const char *after = waits[awaited].after;
 
 	*ret_wait = (struct blx__service_wait){.name = waits[awaited].name};
+	if ((awaited == BLX__AWAIT_NOTHING || awaited == BLX__AWAIT_HOST) &&
+		awaits_renewal(scene, blx__scene_owner_of(scene, service), age_ns, ret_wait)) {
+		return;
+	}
 	if (awaited == BLX__AWAIT_NOTHING) {
 		return;
 	}
