@@ -57,11 +57,15 @@ enum sim_gray_kind sim_gray_pick(struct blx__rng *rng, unsigned kinds)
 	return (enum sim_gray_kind)kind;
 }
 
-static unsigned draw_kinds(struct blx__rng *rng)
+/* With shards, the product fails where all disks are slow: docs/design/simulation.md. */
+static unsigned draw_kinds(struct blx__rng *rng, bool has_shards)
 {
 	unsigned kinds = 0;
 
 	if (sim_chance(rng, 150)) {
+		if (has_shards) {
+			return SIM_GRAY_ALL_DISKS_HUNG;
+		}
 		return sim_chance(rng, 300) ? SIM_GRAY_SLOW_ELECTION
 					    : sim_gray_pick(rng, SIM_GRAY_OF_ALL);
 	}
@@ -199,7 +203,7 @@ void sim_gray_choose(struct sim_gray *gray, struct sim_admin *admin,
 		.times = *times,
 		.core_sync_ns = cluster->plan->disk.high_ns};
 	sim_world_rng(cluster->world, "gray", 0, &gray->rng);
-	left = left != 0 ? left : draw_kinds(&gray->rng);
+	left = left != 0 ? left : draw_kinds(&gray->rng, cluster->groups != NULL);
 	while (left != 0) {
 		struct sim_gray_fault fault = {
 			.gray = gray, .kind = sim_gray_pick(&gray->rng, left)};

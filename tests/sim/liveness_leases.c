@@ -93,6 +93,7 @@ static bool holder_hold(struct sim_holder *holder, blx_lock *lock, blx_watch *wa
 	struct sim_liveness *liveness = holder->liveness;
 	blx_error error = BLX_ERROR_INIT;
 	blx_event event = BLX_EVENT_INIT;
+	int rv;
 
 	holder->holds = true;
 	while (liveness->stage != SIM_LIVENESS_OVER) {
@@ -102,7 +103,8 @@ static bool holder_hold(struct sim_holder *holder, blx_lock *lock, blx_watch *wa
 				holder->first->name);
 			return false;
 		}
-		if (blx_watch_next(watch, HOLD_MS, &event, &error) != BLX_ETIMEOUT) {
+		rv = blx_watch_next(watch, HOLD_MS, &event, &error);
+		if (rv != 0 && rv != BLX_ETIMEOUT) {
 			sim_liveness_spend(liveness, SIM_LOST_WATCH, &holder->losses, 1, 0,
 				"the quiet watch that began at %s has ended: %s",
 				holder->first->name, error.message);
@@ -117,11 +119,15 @@ static bool holder_hold(struct sim_holder *holder, blx_lock *lock, blx_watch *wa
 static int holder_end(blx_client *client, blx_watch *watch, const char *path, blx_error *error)
 {
 	blx_event event = BLX_EVENT_INIT;
+	int rv;
 
 	while (blx_put(client, path, "", 0, NULL, NULL, error) != 0) {
 		blx__scheduler_sleep(HOLD_MS * SIM_MS);
 	}
-	return blx_watch_next(watch, CALM_NS / 2 / SIM_MS, &event, error);
+	do {
+		rv = blx_watch_next(watch, CALM_NS / 2 / SIM_MS, &event, error);
+	} while (rv == 0 && event.kind != BLX_EVENT_PUT);
+	return rv;
 }
 
 static void *holder_run(void *data)
@@ -129,16 +135,19 @@ static void *holder_run(void *data)
 	struct sim_holder *holder = data;
 	struct sim_cluster *cluster = holder->liveness->cluster;
 	blx_error error = BLX_ERROR_INIT;
+	blx_watch_opts opts = BLX_WATCH_OPTS_INIT;
 	blx_client *client = NULL;
 	blx_watch *watch = NULL;
 	blx_lock *lock = NULL;
 	char path[32];
 
+	/* A member that installs a snapshot cannot tell which keys have changed. */
+	opts.flags = BLX_WATCH_INITIAL | BLX_WATCH_RESUME;
 	(void)sim_memory_enter(&cluster->handles->host->owner);
 	(void)snprintf(path, sizeof path, "/quiet/%s", holder->first->name);
 	if (sim_handles_open(cluster->handles, holder->first, &client, &error) != 0 ||
 		blx_lock_acquire(client, holder->first->name, NULL, &lock, &error) != 0 ||
-		blx_watch_open(client, path, NULL, &watch, &error) != 0 ||
+		blx_watch_open(client, path, &opts, &watch, &error) != 0 ||
 		(holder_hold(holder, lock, watch) &&
 			holder_end(client, watch, path, &error) != 0)) {
 		sim_fail(cluster->world, "liveness: a call of a holder fails without faults: %s",
