@@ -332,6 +332,16 @@ static const char *do_backlog(struct sim_stage *stage, struct sim_member *member
 	return mib == 0 ? "below 1 MiB" : mib < 34 ? "below 34 MiB" : "more";
 }
 
+/* The number of leaders that the member has known since its start. */
+static const char *do_leaders(struct sim_stage *stage, struct sim_member *member)
+{
+	static char text[24];
+
+	(void)snprintf(
+		text, sizeof text, "%u", (unsigned)member->node->group->counters.leaders_seen);
+	return text;
+}
+
 static const char *do_current(struct sim_stage *stage, struct sim_member *member)
 {
 	struct blx__currency currency = blx__group_currency(member->node->group);
@@ -351,7 +361,7 @@ static const struct {
 	{"overdue", do_overdue}, {"fetches", do_fetches}, {"free", do_free}, {"aside", do_aside},
 	{"recover", do_recover}, {"gather", do_gather}, {"start", do_start}, {"ready", do_ready},
 	{"unmark", do_unmark}, {"speeds", do_speeds}, {"backlog", do_backlog},
-	{"current", do_current}};
+	{"current", do_current}, {"leaders", do_leaders}};
 
 const char *sim_stage_disk(struct sim_stage *stage, const char *verb, struct sim_member *member)
 {

@@ -58,14 +58,16 @@ static bool voter_supports(const struct blx__member *voter, void *data)
 }
 
 /* Returns the voter with the longest log among those that could commit. 0: none. If the group has
- * stalled, a voter keeps up only if it has stored the entry that waits. */
+ * stalled, a voter keeps up only if it has stored all entries that wait: those of earlier terms
+ * commit only with one of this term. */
 static uint64_t successor_find(const struct blx__node *node, struct blx__group *group)
 {
 	const struct blx__members *members = blx__group_members(group);
-	const struct blx__raft *raft = blx__group_raft(group);
+	struct blx__raft *raft = blx__group_raft(group);
 	struct candidacy candidacy = {.node = node,
 		.group = group,
-		.index = blx__raft_committed(raft) + (blx__group_commit_wait_ms(group) != 0)};
+		.index = blx__group_commit_wait_ms(group) != 0 ? blx__raft_last(raft)
+							       : blx__raft_committed(raft)};
 	uint64_t best = 0;
 
 	for (unsigned i = 0; i < members->count; i++) {
