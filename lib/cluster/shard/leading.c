@@ -2,6 +2,7 @@
 #include "cluster/shard/leading.h"
 
 #include "cluster/group/io/disk.h"
+#include "cluster/group/io/disk_monitor.h"
 #include "cluster/group/membership/changes.h"
 #include "cluster/shard/replica.h"
 #include "cluster/shard/scheduling.h"
@@ -136,7 +137,7 @@ static void hand_over(struct blx__shards *shards, const struct blx__prefer_facts
 	struct blx__prefer_verdict verdict;
 	char place[PLACE_SIZE];
 
-	if (!blx__changes_may_start(system) ||
+	if (!blx__changes_may_start(system) || blx__disk_majority_is_slow(system) ||
 		judge(shards, BLX__SYSTEM_GROUP, &preference, &verdict) != 0 ||
 		verdict.reason != BLX__PREFER_MOVE ||
 		blx__changes_transfer_begin(system, verdict.by.id) != 0) {

@@ -2,6 +2,7 @@
 #include "cluster/shard/tend.h"
 
 #include "cluster/group/io/disk.h"
+#include "cluster/group/io/disk_monitor.h"
 #include "cluster/group/membership/changes.h"
 #include "cluster/group/sleep.h"
 #include "cluster/shard/errand.h"
@@ -381,7 +382,7 @@ void blx__tend_tick(struct blx__replica *replica)
 	leader = blx__group_member(group, planned->leader);
 	if (leader != NULL && leader->id != blx__group_own_id(group) &&
 		leader->role == BLX__VOTER && keeps_up(replica, leader->id) &&
-		!blx__disk_is_unfit(group, leader->id) &&
+		!blx__disk_is_unfit(group, leader->id) && !blx__disk_majority_is_slow(group) &&
 		transfer_for_planner(replica, leader->id)) {
 		return;
 	}

@@ -40,6 +40,8 @@ it is ready
 > put B 1 12
 timed out, may have been done
 > run 30000
+> transfer B A
+busy
 > who A
 one of them leads, 1 of 1 know a leader
 > disk current A

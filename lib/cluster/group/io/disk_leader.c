@@ -60,7 +60,7 @@ void blx__disk_on_late(struct blx__disk *disk, uint64_t now)
 	uint64_t pause = disk->late_pause_ns;
 
 	if (since < pause || blx__raft_transferring(disk->group->info.raft) ||
-		!blx__disk_hands_over(disk)) {
+		blx__disk_majority_is_slow(disk->group) || !blx__disk_hands_over(disk)) {
 		return;
 	}
 	if (pause == 0 || since - pause >= LATE_FORGET_TIMEOUTS * timeout) {

@@ -16,8 +16,10 @@
 #define BACKLOG_LOW  ((size_t)16 << 20)
 #define BACKLOG_MAX  ((size_t)64 << 20)
 
-/* An idle disk that seems slow gets a sync this often, which shows whether it still is. */
-#define PROBE_NS BLX__NS_PER_S
+/* An idle disk that seems slow gets a sync this often, which shows whether it still is. If it is no
+ * slower than a majority, writes may have to wait for that sync. */
+#define PROBE_OUTPACED_NS BLX__NS_PER_S
+#define PROBE_NS          (10 * BLX__NS_PER_S)
 
 /* A longer time between two ticks is a pause of the process. */
 #define PAUSE_HEARTBEATS 2
@@ -181,6 +183,11 @@ uint32_t blx__disk_election_sync_ms(struct blx__group *group)
 	return sync_ms != UINT32_MAX ? sync_ms : 0;
 }
 
+bool blx__disk_majority_is_slow(struct blx__group *group)
+{
+	return blx__disk_election_sync_ms(group) >= BLX__SLOW_SYNC_MS;
+}
+
 static struct blx__speed_sample sample_take(struct blx__group *system, uint64_t now_ns)
 {
 	const struct blx__disk_monitor *monitor = &system->monitor;
@@ -229,7 +236,9 @@ void blx__disk_monitor_tick(struct blx__group *system)
 	blx__speed_assess(&monitor->own, &sample);
 	monitor->guards.stands_last = blx__disk_is_impaired(system, blx__group_own_id(system));
 	change_log(system, was_impaired);
-	if (monitor->own.is_outpaced && now_ns - monitor->probed_ns >= PROBE_NS) {
+	if (monitor->own.report.sync_ms >= BLX__SLOW_SYNC_MS &&
+		now_ns - monitor->probed_ns >=
+			(monitor->own.is_outpaced ? PROBE_OUTPACED_NS : PROBE_NS)) {
 		monitor->probed_ns = now_ns;
 		blx__wal_probe(system->info.wal);
 	}

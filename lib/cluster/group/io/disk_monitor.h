@@ -60,6 +60,10 @@ bool blx__disk_is_impaired(const struct blx__group *group, uint64_t id);
  * away. 0: they are fast, or too many are away. */
 uint32_t blx__disk_election_sync_ms(struct blx__group *group);
 
+/* Returns whether each majority has a disk with slow syncs. An election then costs so much that
+ * leadership moves neither for a preference nor for the balance. */
+bool blx__disk_majority_is_slow(struct blx__group *group);
+
 /* Returns "ok", "slow" or "hung". */
 const char *blx__disk_speed_name(const struct blx__group *group, uint64_t id);
 

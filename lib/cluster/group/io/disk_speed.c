@@ -4,10 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/time.h"
 
-/* A leader commits on its followers' disks, so shorter syncs of its own cost the writers nothing.
- */
-#define SLOW_MIN_MS 100
-#define SLOW_TIMES  4
+#define SLOW_TIMES 4
 
 /* A disk becomes slow when it was outpaced for this much longer than it was not. It stays slow
  * until the balance, which has an upper limit, is zero again. */
@@ -17,7 +14,7 @@
 #define HUNG_AFTER_NS (2 * BLX__NS_PER_S)
 
 /* A majority with shorter syncs outpaces every disk that can be slow, so they count as zero. */
-#define NOTABLE_MS (SLOW_MIN_MS / SLOW_TIMES)
+#define NOTABLE_MS (BLX__SLOW_SYNC_MS / SLOW_TIMES)
 
 enum { FLAG_SLOW = 1, FLAG_HUNG = 2, FLAG_BACKLOGGED = 4 };
 
@@ -119,8 +116,8 @@ void blx__speed_assess(struct blx__speed *speed, const struct blx__speed_sample 
 							    : sample->last_sync_ns) /
 		  BLX__NS_PER_MS;
 	report->sync_ms = sync_ms >= NOTABLE_MS ? (uint32_t)min(sync_ms, UINT32_MAX) : 0;
-	speed->is_outpaced =
-		sync_ms >= SLOW_MIN_MS && sync_ms >= (uint64_t)SLOW_TIMES * sample->majority_ms;
+	speed->is_outpaced = sync_ms >= BLX__SLOW_SYNC_MS &&
+			     sync_ms >= (uint64_t)SLOW_TIMES * sample->majority_ms;
 	speed->slow_ns = speed->is_outpaced
 				 ? min(speed->slow_ns + sample->elapsed_ns, SLOW_MAX_NS)
 				 : speed->slow_ns - min(speed->slow_ns, sample->elapsed_ns);

@@ -19,6 +19,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* No disk with shorter syncs counts as slow. A leader commits on its followers' disks, so such
+ * syncs of its own cost the writers nothing. */
+#define BLX__SLOW_SYNC_MS 100
+
 /* All zero: the disk is fast. Members before version 7 send no report, and so count as fast. */
 struct blx__speed_report {
 	uint32_t sync_ms; /* of the last sync, or of the pending one if that is longer */

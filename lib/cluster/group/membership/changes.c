@@ -436,9 +436,35 @@ static void transfer_poll(struct blx__changes *changes)
 	}
 }
 
+static bool voter_can_vote(const struct blx__member *member, void *data)
+{
+	const struct blx__group *group = data;
+
+	return !blx__disk_speed_of(group, member->id).is_hung &&
+	       (member->id == group->info.identity->id ||
+		       blx__peers_connected(group->info.peers, member->id));
+}
+
+/* Returns a voter whose hung disk keeps every majority from storing its votes. NULL: none does. */
+static const struct blx__member *election_blocker(struct blx__group *group)
+{
+	const struct blx__members *members = blx__group_members(group);
+
+	for (unsigned i = 0; i < members->count; i++) {
+		if (members->list[i].role == BLX__VOTER &&
+			blx__disk_speed_of(group, members->list[i].id).is_hung) {
+			return blx__members_majority(members, voter_can_vote, group)
+				       ? NULL
+				       : &members->list[i];
+		}
+	}
+	return NULL;
+}
+
 static void transfer_request(struct blx__changes *changes, struct blx__request *request)
 {
 	struct blx__group *group = changes->group;
+	const struct blx__member *blocker = election_blocker(group);
 	const struct blx__member *member = NULL;
 	char name[BLX__NAME_LEN_MAX + 1] = "";
 	int rv;
@@ -460,6 +486,14 @@ static void transfer_request(struct blx__changes *changes, struct blx__request *
 				blx__disk_speed_name(group, member->id));
 			return;
 		}
+	}
+	if (blocker != NULL) {
+		blx__request_fail(request, BLX_EBUSY,
+			"no new leader could be elected, because the disk of %s hangs and the "
+			"other "
+			"voters are no majority; repair that disk first",
+			blocker->name);
+		return;
 	}
 	transfer_poll(changes); /* the transfer before this one may have just ended */
 	rv = blx__changes_transfer_begin(group, member != NULL ? member->id : 0);

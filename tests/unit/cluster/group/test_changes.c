@@ -53,6 +53,11 @@ bool blx__disk_is_unfit(struct blx__group *group, uint64_t id)
 	return id == world.slow;
 }
 
+struct blx__speed_report blx__disk_speed_of(const struct blx__group *group, uint64_t id)
+{
+	return (struct blx__speed_report){.is_slow = id == world.slow};
+}
+
 const char *blx__disk_speed_name(const struct blx__group *group, uint64_t id)
 {
 	return id == world.slow ? "slow" : "ok";
