@@ -93,9 +93,8 @@ static void replica_step_down(struct blx__node *node, struct blx__replica *repli
 
 	PRE(blx__group_is_leader(group));
 
-	if ((!disk.is_slow && !disk.is_hung &&
-		    blx__group_commit_wait_ms(group) * BLX__NS_PER_MS <
-			    STALLED_TIMEOUTS * timeout_ns) ||
+	if ((!disk.is_slow && blx__group_commit_wait_ms(group) * BLX__NS_PER_MS <
+				      STALLED_TIMEOUTS * timeout_ns) ||
 		blx__group_now_ns(group) < replica->step_down_ns) {
 		return;
 	}

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A leader transfers leadership if its disk is slow or hangs (group/io/disk_speed.h), or if its
- * group cannot commit (group/commit_wait.h). It does so in each group that it leads, and only to a
- * voter that would do better: one that has a sound disk, and links to a majority with sound disks.
+ * A leader transfers leadership if its disk is much slower than others (group/io/disk_speed.h), or
+ * if its group cannot commit (group/commit_wait.h). It does so in each group that it leads, and
+ * only to a voter that would do better: one that has a sound disk, and links to a majority with
+ * sound disks.
  *
  * Without such a voter the leader stays, because it still confirms reads and renews leases. An
  * election would need the disks of a majority. Loop thread only.

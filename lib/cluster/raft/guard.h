@@ -94,6 +94,10 @@ enum blx__guard_cure {
  * switches the other cures off. */
 uint64_t blx__guard_faults(void);
 
+/* The syncs of an election: at the candidate and at a voter, a pending one, the term and the vote.
+ */
+#define BLX__ELECTION_SYNCS 6
+
 /* What the guards of all groups of a member have in common. */
 struct blx__guard_shared {
 	size_t unstored_bytes; /* the guards count the memory of entries that wait for the disk */

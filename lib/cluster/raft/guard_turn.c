@@ -56,9 +56,8 @@
 /* Milliseconds in which a delay of heartbeats fades by one. */
 #define LATE_FADE 1024
 
-/* The syncs of an election: at the candidate and at a voter, a pending one, the term and the vote.
- * The wait for them has a limit, because a disk that has hung reports a long sync. */
-#define ELECTION_SYNCS 6
+/* The wait for the syncs of an election has a limit, because a disk that has hung reports a long
+ * sync. */
 #define SYNCS_WAIT_MAX 60000
 
 static raft_time now_of(const struct blx__guard *guard)
@@ -186,7 +185,7 @@ static void time_election(struct blx__guard *guard, raft_time now)
 			blx__conf_voters(&raft->configuration) * guard->opts.turn_ms;
 	}
 	wait_ms = guard->opts.sync_ms != NULL
-			  ? ELECTION_SYNCS * (raft_time)guard->opts.sync_ms(guard->opts.data)
+			  ? BLX__ELECTION_SYNCS * (raft_time)guard->opts.sync_ms(guard->opts.data)
 			  : 0;
 	if (now - guard->turn.seen_ms < (wait_ms < SYNCS_WAIT_MAX ? wait_ms : SYNCS_WAIT_MAX) &&
 		!is_restarted(guard)) {

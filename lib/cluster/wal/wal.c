@@ -38,6 +38,21 @@ static void job_submit(struct blx__wal *wal, struct blx__wal_job *job,
 	blx__env_submit(wal->env, BLX__QUEUE_DISK, &job->work);
 }
 
+/* On the disk thread. */
+static void job_ran(struct blx__wal *wal, struct blx__wal_job *job)
+{
+	uint64_t began_ns = job->since_ns > wal->ran_ns ? job->since_ns : wal->ran_ns;
+
+	wal->ran_ns = blx__mono_ns(wal->env);
+	job->took_ns = wal->ran_ns - began_ns;
+}
+
+static void job_done(struct blx__wal *wal, struct blx__wal_job *job)
+{
+	job->busy = false;
+	wal->done_ns = blx__mono_ns(wal->env);
+}
+
 /* ---- failures ------------------------------------------------------------ */
 
 static void tell_due(struct blx__wal *wal)
@@ -138,14 +153,14 @@ static void mark_run(struct blx__work *work)
 	struct blx__wal *wal = work->data;
 
 	wal->mark_job.code = blx__wal_mark_write(&wal->mark, wal->mark_lsn, &wal->mark_job.error);
-	wal->mark_job.took_ns = blx__mono_ns(wal->env) - wal->mark_job.since_ns;
+	job_ran(wal, &wal->mark_job);
 }
 
 static void on_mark(struct blx__work *work)
 {
 	struct blx__wal *wal = work->data;
 
-	wal->mark_job.busy = false;
+	job_done(wal, &wal->mark_job);
 	if (wal->mark_job.code != 0) {
 		die(wal, wal->mark_job.code, &wal->mark_job.error);
 		tell_due(wal);
@@ -200,6 +215,7 @@ static void keep_run(struct blx__work *work)
 	struct blx__wal *wal = work->data;
 
 	wal->keep_job.code = blx__wal_keeper_run(&wal->keeper, &wal->keep_job.error);
+	job_ran(wal, &wal->keep_job);
 }
 
 static void on_kept(struct blx__work *work)
@@ -207,7 +223,7 @@ static void on_kept(struct blx__work *work)
 	struct blx__wal *wal = work->data;
 	int code = wal->keep_job.code;
 
-	wal->keep_job.busy = false;
+	job_done(wal, &wal->keep_job);
 	wal->stats.segments_recycled = wal->keeper.recycled;
 	wal->stats.syncs += wal->keeper.syncs;
 	wal->keeper.syncs = 0;
@@ -366,7 +382,7 @@ static void batch_run(struct blx__work *work)
 	struct blx__wal *wal = work->data;
 
 	blx__wal_writer_write(&wal->writer, &wal->batch);
-	wal->batch_job.took_ns = blx__mono_ns(wal->env) - wal->batch_job.since_ns;
+	job_ran(wal, &wal->batch_job);
 }
 
 /* Starts the next batch before it calls the callbacks of this one, so that the disk does not
@@ -382,7 +398,7 @@ static void on_batch(struct blx__work *work)
 	code = wal->batch.code;
 	blx__list_init(&ops);
 	blx__list_splice(&ops, &wal->batch.ops);
-	wal->batch_job.busy = false;
+	job_done(wal, &wal->batch_job);
 	if (code != 0) {
 		die(wal, code, &wal->batch.error);
 		tell_due(wal);
@@ -663,5 +679,9 @@ uint64_t blx__wal_waiting_ns(const struct blx__wal *wal)
 	} else if (wal->keep_job.busy && !blx__list_empty(&wal->pending)) {
 		job = &wal->keep_job;
 	}
-	return job->busy ? blx__mono_ns(wal->env) - job->since_ns : 0;
+	if (!job->busy) {
+		return 0;
+	}
+	return blx__mono_ns(wal->env) -
+	       (job->since_ns > wal->done_ns ? job->since_ns : wal->done_ns);
 }

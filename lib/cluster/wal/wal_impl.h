@@ -24,7 +24,7 @@
 
 struct blx__wal_job {
 	uint64_t since_ns; /* when it was submitted */
-	uint64_t took_ns;  /* from then until the disk thread had written a batch or the mark */
+	uint64_t took_ns;  /* on the disk thread, without the wait for other jobs of the log */
 	struct blx__work work;
 	bool busy;
 	int code;
@@ -105,6 +105,8 @@ struct blx__wal {
 
 	struct blx__wal_stats stats;
 	struct blx__histogram syncs;
+	uint64_t ran_ns;       /* when the last job ended; belongs to the disk thread */
+	uint64_t done_ns;      /* when the loop learned of that */
 	uint64_t last_sync_ns; /* of a batch or the mark */
 };
 

@@ -14,7 +14,25 @@ one of them leads, 1 of 1 know a leader
 > disk speeds A
 A ok, B ok, C ok
 
-# If it fails, the others still elect the next one.
+# A transfer takes longer than raft waits for it, and is not reported as failed.
+> sync A 150
+> sync B 150
+> sync C 150
+> put A 1 9
+ok
+> run 2000
+> transfer B A
+ok
+> lead A
+ok
+> sync A 400
+> sync B 400
+> sync C 400
+> put A 1 9
+ok
+> run 2000
+
+# If the leader fails, the others still elect the next one.
 > kill A
 > run 4000
 > who BC

@@ -121,6 +121,9 @@ void blx__speed_assess(struct blx__speed *speed, const struct blx__speed_sample 
 	speed->slow_ns = speed->is_outpaced
 				 ? min(speed->slow_ns + sample->elapsed_ns, SLOW_MAX_NS)
 				 : speed->slow_ns - min(speed->slow_ns, sample->elapsed_ns);
+	if (report->is_hung && speed->is_outpaced && speed->slow_ns < SLOW_AFTER_NS) {
+		speed->slow_ns = SLOW_AFTER_NS;
+	}
 	report->is_slow = speed->slow_ns >= (report->is_slow ? 1 : SLOW_AFTER_NS);
 	POST(!report->is_hung || sample->waiting_ns != 0);
 }

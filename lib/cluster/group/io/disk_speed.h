@@ -5,10 +5,11 @@
  *
  * A disk is slow only in comparison: its syncs take at least 100 ms, and four times as long as
  * those of a majority of the voters. So at most a minority of the voters is slow, and none is where
- * all disks are slow together. A disk hangs if a single sync does not end.
+ * all disks are slow together. A disk hangs if a single sync does not end. It is then slow at once,
+ * unless the others hang too.
  *
- * A member with a slow or hung disk gives up leadership (member/step_down.h), and is not chosen to
- * lead. The safety of Raft does not depend on any of this.
+ * A member with a slow disk gives up leadership (member/step_down.h). None with a slow or hung disk
+ * is chosen to lead. The safety of Raft does not depend on any of this.
  */
 #ifndef BLX_GROUP_DISK_SPEED_H
 #define BLX_GROUP_DISK_SPEED_H

@@ -418,6 +418,17 @@ int blx__changes_transfer_begin(struct blx__group *group, uint64_t id)
 	return 0;
 }
 
+/* raft gives a transfer up after an election timeout, although the successor may only be writing
+ * its term and its vote. */
+static bool successor_may_be_syncing(const struct blx__changes *changes)
+{
+	struct blx__group *group = changes->group;
+
+	return blx__group_leader(group) == group->info.identity->id &&
+	       blx__group_now_ns(group) - changes->transfer_ns <
+		       BLX__ELECTION_SYNCS * BLX__NS_PER_MS * blx__disk_election_sync_ms(group);
+}
+
 static void transfer_poll(struct blx__changes *changes)
 {
 	struct blx__group *group = changes->group;
@@ -430,7 +441,7 @@ static void transfer_poll(struct blx__changes *changes)
 	if (leader != 0 && leader != group->info.identity->id &&
 		(changes->transfer_to == 0 || leader == changes->transfer_to)) {
 		answer_ok(changes->transfer);
-	} else if (over && leader != 0) {
+	} else if (over && leader != 0 && !successor_may_be_syncing(changes)) {
 		blx__request_fail(changes->transfer, BLX_EBUSY,
 			"the member did not take over in time; it may lag behind, try again");
 	}
@@ -496,7 +507,9 @@ static void transfer_request(struct blx__changes *changes, struct blx__request *
 		return;
 	}
 	transfer_poll(changes); /* the transfer before this one may have just ended */
-	rv = blx__changes_transfer_begin(group, member != NULL ? member->id : 0);
+	rv = changes->transfer != NULL
+		     ? BLX_EBUSY
+		     : blx__changes_transfer_begin(group, member != NULL ? member->id : 0);
 	if (rv == BLX_EBUSY) {
 		blx__request_fail(request, rv, "leadership is being handed over already");
 	} else if (rv != 0 && member != NULL) {
@@ -508,6 +521,7 @@ static void transfer_request(struct blx__changes *changes, struct blx__request *
 	} else {
 		INVARIANT(changes->transfer == NULL);
 		changes->transfer = request;
+		changes->transfer_ns = blx__group_now_ns(group);
 		changes->transfer_to = member != NULL ? member->id : 0;
 		request->maybe_applied = true;
 		blx__request_hold(request, BLX__REQUEST_WORKING, &group->info.desk->working,

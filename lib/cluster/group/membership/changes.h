@@ -26,6 +26,7 @@ struct blx__changes {
 	struct blx__request *request;
 	struct blx__request *transfer; /* waits until another member leads */
 	uint64_t transfer_to;          /* 0: any voter */
+	uint64_t transfer_ns;          /* when it began */
 	/* When the latest demotion or removal arrived, and the commit index then (majority.h). */
 	uint64_t asked_ns;
 	uint64_t asked_index;

@@ -58,6 +58,11 @@ struct blx__speed_report blx__disk_speed_of(const struct blx__group *group, uint
 	return (struct blx__speed_report){.is_slow = id == world.slow};
 }
 
+uint32_t blx__disk_election_sync_ms(struct blx__group *group)
+{
+	return 0;
+}
+
 const char *blx__disk_speed_name(const struct blx__group *group, uint64_t id)
 {
 	return id == world.slow ? "slow" : "ok";

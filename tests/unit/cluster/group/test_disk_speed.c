@@ -86,6 +86,20 @@ Test(disk_speed, a_sync_hangs_after_two_seconds_or_sooner_if_entries_are_refused
 	cr_assert_eq(ticks_until_hung(&speed, 750 * BLX__NS_PER_MS), 8);
 }
 
+Test(disk_speed, a_disk_that_hangs_is_slow_at_once_unless_a_majority_is_as_slow)
+{
+	struct blx__speed alone = {0};
+	struct blx__speed together = {.waiting_ns = 2 * BLX__NS_PER_S};
+
+	(void)ticks_until_hung(&alone, 0);
+	cr_assert(alone.report.is_slow);
+
+	blx__speed_assess(&together,
+		&(struct blx__speed_sample){.waiting_ns = 2 * BLX__NS_PER_S, .majority_ms = 800});
+	cr_assert(together.report.is_hung);
+	cr_assert_not(together.report.is_slow);
+}
+
 Test(disk_speed, a_pause_of_the_process_is_no_hang_of_its_disk)
 {
 	struct blx__speed speed = {0};
