@@ -17,7 +17,7 @@ static bool is_shown(const char *path)
 	static const char *const dirs[] = {"acl", "capacity", "claims", "clients", "config",
 		"deployments", "elections", "jobs", "leases", "locks", "migrated", "migrations",
 		"nodes", "placement", "pools", "reservations", "services", "shards", "triggers",
-		"units", "uses", "views", "vms", "zones"};
+		"units", "uses", "views", "vms", "waits", "zones"};
 
 	if (path[1] != ':') {
 		return path[1] != '/' && strncasecmp(path + 1, "%3A", 3) != 0;

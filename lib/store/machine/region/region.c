@@ -7,6 +7,7 @@
 #include "store/kv/txn.h"
 #include "store/machine/image.h"
 #include "store/machine/shard/ledger.h"
+#include "store/record/cluster/checkpoint_record.h"
 #include "store/record/cluster/pair_names.h"
 #include "store/record/service/unit_report.h"
 
@@ -33,6 +34,7 @@ static const struct {
 	{":tokens", NULL, true},
 	{":units", NULL, true},
 	{":uses", NULL, true},
+	{BLX__CHECKPOINTS_DIR, NULL, true},
 	{":zones", NULL, true},
 };
 
@@ -56,18 +58,32 @@ bool blx__region_key_is_local(const uint8_t *key, size_t len)
 	return false;
 }
 
+static bool is_below(const uint8_t *key, size_t len, const char *dir)
+{
+	return len > strlen(dir) + 1 && memcmp(key, dir, strlen(dir) + 1) == 0;
+}
+
 bool blx__region_key_is_local_at(uint32_t version, const uint8_t *key, size_t len)
 {
-	bool is_report = len > sizeof BLX__UNITS_DIR &&
-			 memcmp(key, BLX__UNITS_DIR, sizeof BLX__UNITS_DIR) == 0;
-
-	return is_report ? version >= BLX__FORMAT_HOST_REPORTS : blx__region_key_is_local(key, len);
+	if (is_below(key, len, BLX__UNITS_DIR)) {
+		return version >= BLX__FORMAT_HOST_REPORTS;
+	}
+	if (is_below(key, len, BLX__CHECKPOINTS_DIR)) {
+		return version >= BLX__FORMAT_LEADER_CLOCK;
+	}
+	return blx__region_key_is_local(key, len);
 }
 
 static bool writes_replicated_v3(const struct blx__txn_line *op)
 {
 	return blx__txn_writes(op->kind) &&
 	       !blx__region_key_is_local_at(BLX__FORMAT_GROUPS, op->key, op->key_len);
+}
+
+static bool writes_replicated_v6(const struct blx__txn_line *op)
+{
+	return blx__txn_writes(op->kind) &&
+	       !blx__region_key_is_local_at(BLX__FORMAT_HOST_REPORTS, op->key, op->key_len);
 }
 
 static bool writes_replicated(const struct blx__txn_line *op)
@@ -99,7 +115,9 @@ int blx__region_check_write(const struct blx__region *region, uint32_t version, 
 	size_t len, blx_error *error)
 {
 	bool (*writes)(const struct blx__txn_line *op) =
-		version >= BLX__FORMAT_HOST_REPORTS ? writes_replicated : writes_replicated_v3;
+		version >= BLX__FORMAT_LEADER_CLOCK   ? writes_replicated
+		: version >= BLX__FORMAT_HOST_REPORTS ? writes_replicated_v6
+						      : writes_replicated_v3;
 
 	return region->role != BLX__REGION_PRIMARY && blx__txn_has_op(txn, len, writes)
 		       ? refuse_write(region, error)

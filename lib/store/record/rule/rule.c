@@ -11,6 +11,7 @@
 #include "store/record/table/fields.h"
 #include "store/record/table/label.h"
 #include "store/record/table/same.h"
+#include "store/record/cluster/checkpoint_record.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/service/unit_report.h"
 #include "store/record/service/use.h"
@@ -25,7 +26,7 @@ static const struct {
 	const char *key;
 	size_t len;
 } places[] = {{":services", 9}, {":migrations", 11}, {":nodes", 6}, {":vms", 4}, {BLX__USES_DIR, 5},
-	{BLX__UNITS_DIR, 6}, {BLX__DEPLOYMENTS_DIR, 12},
+	{BLX__UNITS_DIR, 6}, {BLX__DEPLOYMENTS_DIR, 12}, {BLX__CHECKPOINTS_DIR, 6},
 	{BLX__SETTING_VERSION_KEY, BLX__SETTING_VERSION_KEY_LEN}};
 
 bool blx__rule_concerns(const struct blx__txn_line *op)
@@ -186,6 +187,29 @@ static int check(const struct change *change, int kind, const void *before, cons
 	}
 }
 
+/* Refuses the keys that only members write. A checkpoint may be deleted, because its waits then
+ * only begin again. */
+static int check_writer(const struct change *change, const struct blx__item *new_item)
+{
+	const struct blx__item *item = change->item;
+	const char *why = NULL;
+
+	if (blx__setting_of_key(blx__item_key(item), item->key_len) == BLX__SETTING_VERSION) {
+		why = "only members write the cluster version";
+	} else if (blx__item_begins(item, BLX__USES_DIR, sizeof BLX__USES_DIR) &&
+		   blx__rule_knows_shards(change)) {
+		why = "only members write the uses of services";
+	} else if (blx__item_begins(item, BLX__UNITS_DIR, sizeof BLX__UNITS_DIR) &&
+		   blx__unit_reports_are_allowed(change->tree)) {
+		why = "only a node's own member reports on its units";
+	} else if (blx__item_begins(new_item, BLX__CHECKPOINTS_DIR, sizeof BLX__CHECKPOINTS_DIR) &&
+		   blx__setting_of(change->tree, BLX__SETTING_VERSION) >=
+			   BLX__FORMAT_LEADER_CLOCK) {
+		why = "only the leader writes the checkpoints of its waits";
+	}
+	return why != NULL ? blx__rule_refuse(change, BLX_EPERM, why) : 0;
+}
+
 static int check_items(
 	struct change change, const struct blx__item *old_item, const struct blx__item *new_item)
 {
@@ -202,20 +226,9 @@ static int check_items(
 	change.item = new_item != NULL ? new_item : old_item;
 	kind = blx__record_kind_of_key(
 		blx__item_key(change.item), change.item->key_len, &own, &own_len);
-	if (blx__setting_of_key(blx__item_key(change.item), change.item->key_len) ==
-		BLX__SETTING_VERSION) {
-		return blx__rule_refuse(
-			&change, BLX_EPERM, "only members write the cluster version");
-	}
-	if (blx__item_begins(change.item, BLX__USES_DIR, sizeof BLX__USES_DIR) &&
-		blx__rule_knows_shards(&change)) {
-		return blx__rule_refuse(
-			&change, BLX_EPERM, "only members write the uses of services");
-	}
-	if (blx__item_begins(change.item, BLX__UNITS_DIR, sizeof BLX__UNITS_DIR) &&
-		blx__unit_reports_are_allowed(change.tree)) {
-		return blx__rule_refuse(
-			&change, BLX_EPERM, "only a node's own member reports on its units");
+	rv = check_writer(&change, new_item);
+	if (rv != 0) {
+		return rv;
 	}
 	if (kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_MIGRATION) {
 		if (blx__rule_is_kept(new_item)) {

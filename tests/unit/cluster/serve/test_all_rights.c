@@ -102,7 +102,7 @@ Test(all_rights, each_system_directory_has_a_decision)
 		{BLX__RIGHT_WRITE, ":elections :locks :tenants :triggers :views"},
 		{BLX__RIGHT_ADMIN,
 			":acl :blixard :capacity :claims :clients :config :drbd :fork :inputs "
-			":pairs :secret-key :shards :timeline :tokens :units :uses :zones"},
+			":pairs :secret-key :shards :timeline :tokens :units :uses :waits :zones"},
 		/* Rules name them, and they have no values. */
 		{BLX__RIGHT_ADMIN, ":calls :colocations :metrics"},
 	};

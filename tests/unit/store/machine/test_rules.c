@@ -477,6 +477,15 @@ Test(rules, only_members_write_lease_epochs_and_uses, .init = begin, .fini = end
 	cr_assert_eq(delete (BLX__TXN_DELETE_TREE, "/:uses"), BLX_EPERM);
 }
 
+Test(rules, a_client_cannot_shorten_a_wait_of_the_leader, .init = begin, .fini = end)
+{
+	own("/:config/version", "6");
+	cr_assert_eq(put("/:waits/hosts", "1"), 0, "older members apply it");
+	own("/:config/version", "7");
+	cr_assert_eq(put("/:waits/hosts", "2"), BLX_EPERM);
+	cr_assert_eq(delete (BLX__TXN_DELETE, "/:waits/hosts"), 0);
+}
+
 Test(rules, a_client_may_only_clear_the_boot_of_a_node_that_runs_nothing, .init = begin,
 	.fini = end)
 {
