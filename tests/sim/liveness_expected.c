@@ -20,8 +20,7 @@
 /* These reach their rows in few runs. */
 #define SELDOM_FAILING (SIM_GRAY_FLAPPING_DISK | SIM_GRAY_LOSSY_LINKS | SIM_GRAY_FLAPPING_HOST)
 
-/* A fault of a victim counts only if that victim has had the service. In the last two rows, it
- * counts only if that victim was elected. */
+/* A fault of a victim counts only if that victim has had the service. */
 static const struct row {
 	const char *name;
 	unsigned violations; /* bits */
@@ -29,10 +28,6 @@ static const struct row {
 } rows[] = {
 	{"slow-owner", 1 << SIM_DOWNTIME | 1 << SIM_RESTARTS, SIM_GRAY_SLOW_DISK},
 	{"flapping-owner", 1 << SIM_DOWNTIME | 1 << SIM_RESTARTS, FLAPPING},
-	/* Each gap in the majority, or each election, restarts a wait of the leader. */
-	{"postponed-failover", 1 << SIM_DOWNTIME, SIM_GRAY_PAUSES},
-	{"forgotten-silence", 1 << SIM_FALSELY_HEALTHY, SIM_GRAY_OF_CORE | SIM_GRAY_LOSSY_LINKS},
-	{"prolonged-lease", 1 << SIM_DEAD_LEASE, SIM_GRAY_OF_CORE | SIM_GRAY_LOSSY_LINKS},
 };
 
 #define ROWS (sizeof rows / sizeof rows[0])

@@ -48,7 +48,7 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"blind-read", "late-abort", "stale-map", "no-freeze", "lost-sessions", "no-resolver",
 	"one-phase", "any-leader", "stream-gap", "old-epoch", "half-deal", "blind-diff",
 	"early-fence", "short-lease", "hasty-pilot", "any-epoch", "no-lapse", "no-doubt", "no-uses",
-	"no-kernel-kill", "late-start", "clock-handover", "no-boottime", "no-wait", "dead-home",
+	"no-kernel-kill", "late-start", "old-silence", "no-boottime", "no-wait", "dead-home",
 	"home-last", "silent-fork", "no-receipts", "torn-start", "any-clock", "no-checkpoint",
 	"old-checkpoint", "loud-stop", "stale-backup", "short-fold", "early-halt", "hasty-primary",
 	"any-claim", "no-minimum", "no-revert", "alone", "no-waiver", "drop-waiver", "self-waiver",

@@ -72,7 +72,7 @@ enum sim_mutation {
 	SIM_MUTATE_NO_KERNEL_KILL, /* the guard relies on systemd to stop and to kill */
 	SIM_MUTATE_LATE_START,     /* the guard kills, but does not freeze: a late start runs for a
 				      moment */
-	SIM_MUTATE_CLOCK_HANDOVER, /* a leader hands over the value of its clock as a silence */
+	SIM_MUTATE_OLD_SILENCE,    /* a host's renewal leaves the checkpoint of its silence */
 	SIM_MUTATE_NO_BOOTTIME,    /* the guard does not count a suspension */
 	SIM_MUTATE_NO_WAIT,        /* the first start does not wait for the gates */
 	SIM_MUTATE_DEAD_HOME,      /* only the home aborts, even if it has got no command */
@@ -81,8 +81,8 @@ enum sim_mutation {
 	SIM_MUTATE_NO_RECEIPTS,    /* members do not tell each other what they had stored */
 	SIM_MUTATE_TORN_START,     /* a new watch learns only the last arrival of each group */
 	SIM_MUTATE_ANY_CLOCK,      /* a member believes its wall clock */
-	SIM_MUTATE_NO_CHECKPOINT,  /* long leases get none */
-	SIM_MUTATE_OLD_CHECKPOINT, /* a renewal leaves the checkpoint */
+	SIM_MUTATE_NO_CHECKPOINT,  /* no wait gets one */
+	SIM_MUTATE_OLD_CHECKPOINT, /* a lease's renewal leaves the checkpoint */
 	SIM_MUTATE_LOUD_STOP,      /* a member passes on that its leader is stopping */
 	SIM_MUTATE_STALE_BACKUP,   /* no majority confirms a backup */
 	SIM_MUTATE_SHORT_FOLD,     /* a recovery leaves out a group, and reports no loss */

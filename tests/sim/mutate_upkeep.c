@@ -2,9 +2,9 @@
 /* The planted faults of upkeep.h, trespassers.h and region_services.c; see mutate.h. */
 #include "mutate.h"
 
+#include "cluster/group/checkpoints.h"
 #include "cluster/member/saves.h"
 #include "cluster/offline/fold.h"
-#include "cluster/serve/checkpoints.h"
 #include "core/base/fresh.h"
 #include "workload/host/decide/halt.h"
 #include "workload/leader/decide/scene/scene.h"
@@ -23,23 +23,45 @@ int64_t __wrap_blx__clock_believe(const struct blx__clock *clock, int64_t wall_m
 		       : __real_blx__clock_believe(clock, wall_ms, mono_ms);
 }
 
-void __real_blx__checkpoints_tick(struct blx__checkpoints *checkpoints);
-void __wrap_blx__checkpoints_tick(struct blx__checkpoints *checkpoints);
+void __real_blx__checkpoints_tick(struct blx__group *system);
+void __wrap_blx__checkpoints_tick(struct blx__group *system);
 
-void __wrap_blx__checkpoints_tick(struct blx__checkpoints *checkpoints)
+void __wrap_blx__checkpoints_tick(struct blx__group *system)
 {
 	if (sim_mutations.which != SIM_MUTATE_NO_CHECKPOINT) {
-		__real_blx__checkpoints_tick(checkpoints);
+		__real_blx__checkpoints_tick(system);
 	}
 }
 
-bool __real_blx__checkpoints_clear(struct blx__checkpoints *checkpoints, uint64_t id);
-bool __wrap_blx__checkpoints_clear(struct blx__checkpoints *checkpoints, uint64_t id);
-
-bool __wrap_blx__checkpoints_clear(struct blx__checkpoints *checkpoints, uint64_t id)
+static bool stays(enum blx__checkpoint_kind kind)
 {
-	return sim_mutations.which == SIM_MUTATE_OLD_CHECKPOINT ||
-	       __real_blx__checkpoints_clear(checkpoints, id);
+	return (sim_mutations.which == SIM_MUTATE_OLD_CHECKPOINT &&
+		       kind == BLX__CHECKPOINT_LEASE) ||
+	       (sim_mutations.which == SIM_MUTATE_OLD_SILENCE && kind == BLX__CHECKPOINT_HOST);
+}
+
+void __real_blx__checkpoints_end(
+	struct blx__group *system, enum blx__checkpoint_kind kind, const char *key);
+void __wrap_blx__checkpoints_end(
+	struct blx__group *system, enum blx__checkpoint_kind kind, const char *key);
+
+void __wrap_blx__checkpoints_end(
+	struct blx__group *system, enum blx__checkpoint_kind kind, const char *key)
+{
+	if (!stays(kind)) {
+		__real_blx__checkpoints_end(system, kind, key);
+	}
+}
+
+bool __real_blx__checkpoints_clear(
+	struct blx__group *system, enum blx__checkpoint_kind kind, const char *key);
+bool __wrap_blx__checkpoints_clear(
+	struct blx__group *system, enum blx__checkpoint_kind kind, const char *key);
+
+bool __wrap_blx__checkpoints_clear(
+	struct blx__group *system, enum blx__checkpoint_kind kind, const char *key)
+{
+	return stays(kind) || __real_blx__checkpoints_clear(system, kind, key);
 }
 
 /* ---- stops ---- */

@@ -8,8 +8,7 @@
 /* A sleeping group is heard at every third heartbeat (shard/beat.h). */
 #define GAP_HEARTBEATS 5
 
-/* Returns the longest pause in the contact that is no gap. */
-static uint64_t pause_max_ns(const struct blx__group *group)
+uint64_t blx__contact_pause_max_ns(const struct blx__group *group)
 {
 	uint64_t beats_ns = GAP_HEARTBEATS * BLX__NS_PER_MS * group->info.opts.heartbeat_ms;
 	uint64_t half_ns = blx__group_timeout_ns(group) / 2;
@@ -21,7 +20,7 @@ static uint64_t pause_max_ns(const struct blx__group *group)
  * have a gap only if the whole member was paused. */
 static bool is_gap(const struct blx__group *group, uint64_t heard_ns, uint64_t now_ns)
 {
-	if (heard_ns == 0 || now_ns <= heard_ns + pause_max_ns(group)) {
+	if (heard_ns == 0 || now_ns <= heard_ns + blx__contact_pause_max_ns(group)) {
 		return false;
 	}
 	return group->info.system == NULL || !atomic_load(&group->is_leader) ||
@@ -103,7 +102,7 @@ static uint64_t new_absence_ns(const struct blx__group *group, uint64_t suspende
 {
 	const struct blx__contact *contact = &group->contact;
 
-	return suspended_ns > contact->suspended_ns + pause_max_ns(group)
+	return suspended_ns > contact->suspended_ns + blx__contact_pause_max_ns(group)
 		       ? suspended_ns - contact->suspended_ns
 		       : 0;
 }

@@ -31,6 +31,9 @@ struct blx__contact {
 	uint64_t absent_ns;    /* the part of it that belongs to the open gap */
 };
 
+/* Returns the longest pause in the contact that is no gap. */
+uint64_t blx__contact_pause_max_ns(const struct blx__group *group);
+
 /* No message is older than the replica, so its opening counts as the first contact. */
 void blx__contact_init(struct blx__group *group);
 

@@ -47,6 +47,7 @@ struct blx__group *blx__group_create(const struct blx__group_info *info)
 	blx__joins_init(&group->joins, group);
 	blx__disk_init(&group->disk, group);
 	blx__contact_init(group);
+	blx__checkpoints_init(&group->checkpoints);
 	group->role = BLX__RAFT_STOPPED;
 	return group;
 }
@@ -411,6 +412,7 @@ void blx__group_finish(struct blx__group *group)
 	PRE(group->own_writes == 0);
 
 	blx__budget_finish(group);
+	blx__checkpoints_finish(&group->checkpoints);
 	blx__guard_destroy(group->guard);
 	blx__io_destroy(group->io);
 	blx__raft_destroy(group->info.raft);

@@ -4,6 +4,7 @@
 #define BLX_GROUP_IMPL_H
 
 #include "cluster/group/behind.h"
+#include "cluster/group/checkpoints.h"
 #include "cluster/group/commit_wait.h"
 #include "cluster/group/compare.h"
 #include "cluster/group/contact.h"
@@ -12,6 +13,7 @@
 #include "cluster/group/io/disk.h"
 #include "cluster/group/io/disk_monitor.h"
 #include "cluster/group/io/io.h"
+#include "cluster/group/leader_time.h"
 #include "cluster/group/measures.h"
 #include "cluster/group/membership/changes.h"
 #include "cluster/group/membership/joins.h"
@@ -20,6 +22,7 @@
 #include "cluster/group/read_lease.h"
 #include "cluster/group/reads.h"
 #include "cluster/group/rollback.h"
+#include "cluster/group/silences.h"
 #include "cluster/group/stats.h"
 #include "cluster/group/trace.h"
 #include "cluster/raft/guard.h"
@@ -101,6 +104,11 @@ struct blx__group {
 	struct blx__rollback rollback;
 	struct blx__divergence divergence;
 	struct blx__disk_monitor monitor; /* that of the system group serves all */
+
+	/* Only the system group uses these. */
+	struct blx__leader_time leader_time;
+	struct blx__checkpoints checkpoints;
+	struct blx__silences silences;
 };
 
 _Static_assert(offsetof(struct blx__group, info) == 0, "blx__group_info() relies on it");

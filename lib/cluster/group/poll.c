@@ -119,6 +119,9 @@ bool blx__group_poll(struct blx__group *group)
 		on_leader_changed(group, leader);
 		changed = true;
 	}
+	if (changed && group->info.system == NULL) {
+		blx__leader_time_tick(group);
+	}
 	changed = conf_check(group) || changed;
 	if (group->info.system == NULL) {
 		initial_keys_check(group);
@@ -154,6 +157,8 @@ void blx__group_tick(struct blx__group *group)
 	blx__fetchers_tick(group);
 	if (group->info.system == NULL) {
 		blx__disk_monitor_tick(group);
+		blx__leader_time_tick(group);
+		blx__silences_tick(group);
 		blx__quiet_tick(group);
 		blx__voter_clocks_tick(group);
 		blx__group_version_tick(group);

@@ -3,6 +3,7 @@
 #include "cluster/group/contact.h"
 #include "cluster/group/io/disk.h"
 #include "cluster/group/io/disk_monitor.h"
+#include "cluster/group/silences.h"
 #include "cluster/member/impl.h"
 #include "cluster/member/successor.h"
 #include "core/base/assert.h"
@@ -14,16 +15,6 @@
 
 #include <jansson.h>
 #include <string.h>
-
-/* A new leader gives each member its full time. */
-static int64_t silence_ns(const struct blx__node *node, uint64_t id)
-{
-	uint64_t now = blx__mono_ns(node->env);
-	uint64_t heard_ns = blx__group_heard_ns(node->group, id, now);
-	uint64_t since_ns = heard_ns > node->leads_since_ns ? heard_ns : node->leads_since_ns;
-
-	return now > since_ns ? (int64_t)(now - since_ns) : 0;
-}
 
 /* A voter that stores no writes makes no majority for them, however well it is heard. */
 static bool stores_writes(const struct blx__node *node, uint64_t id)
@@ -46,14 +37,15 @@ static const char *health_text(int health)
 static bool counts_for_majority(
 	const struct blx__node *node, const struct blx__health_limits *limits, uint64_t id)
 {
-	return blx__health_of(limits, silence_ns(node, id)) == BLX_HEALTH_HEALTHY &&
+	return blx__health_of(limits, (int64_t)blx__silence_ns(node->group, id)) ==
+		       BLX_HEALTH_HEALTHY &&
 	       stores_writes(node, id);
 }
 
 static int health_of(
 	const struct blx__node *node, const struct blx__health_limits *limits, uint64_t id)
 {
-	int health = blx__health_of(limits, silence_ns(node, id));
+	int health = blx__health_of(limits, (int64_t)blx__silence_ns(node->group, id));
 	bool is_sound = stores_writes(node, id) && !blx__disk_is_impaired(node->group, id);
 
 	return health == BLX_HEALTH_HEALTHY && !is_sound ? BLX_HEALTH_DEGRADED : health;
@@ -159,7 +151,8 @@ static json_t *member_json(struct blx__node *node, const struct blx__member *mem
 	(void)blx__group_member_name(node->group, member->id, name, sizeof name);
 	return json_pack("{s:s, s:s, s:b, s:I, s:b, s:s}", "name", name, "health",
 		health_text(health), "voter", member->role == BLX__VOTER, "heard_ms_ago",
-		(json_int_t)(silence_ns(node, member->id) / BLX__NS_PER_MS), "can_leave",
+		(json_int_t)(blx__silence_ns(node->group, member->id) / BLX__NS_PER_MS),
+		"can_leave",
 		member->role != BLX__VOTER || blx__successor_find(node, member->id) != 0,
 		"disk_speed", blx__disk_speed_name(node->group, member->id));
 }

@@ -86,7 +86,6 @@ struct blx__node {
 	struct blx__lagging lagging;
 	struct blx__links links;
 	struct blx__audit audit;
-	uint64_t leads_since_ns; /* when it last became the leader */
 
 	struct blx__module *modules; /* owned; the first of a list */
 	bool has_scheduler;          /* one of them has */

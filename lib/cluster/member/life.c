@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How a member is opened, started, run and freed. end.c stops it. */
+#include "cluster/group/checkpoints.h"
 #include "cluster/group/clone_v5.h"
 #include "cluster/group/divergence.h"
 #include "cluster/member/dir_watch.h"
@@ -384,6 +385,7 @@ static void on_tick(struct blx__timer *timer)
 	blx__shards_tick(&node->shards);
 	blx__pilot_tick(node);
 	blx__regions_tick(&node->regions);
+	blx__checkpoints_tick(node->group);
 	blx__node_wake_waiting(&node->system);
 	blx__group_pump_writes(node->group);
 	blx__integrity_tick(&node->integrity);

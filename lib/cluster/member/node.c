@@ -182,9 +182,6 @@ static void view_update(struct blx__node *node)
 		(void)blx__group_member_name(
 			node->group, info->leader, view.leader, sizeof view.leader);
 	}
-	if (view.is_leader && !node->view.is_leader) {
-		node->leads_since_ns = blx__mono_ns(node->env);
-	}
 	(void)pthread_mutex_lock(&node->view_lock);
 	node->view = view;
 	(void)pthread_mutex_unlock(&node->view_lock);

@@ -9,6 +9,7 @@
 #include "core/base/format.h"
 #include "core/base/time.h"
 #include "cluster/group/distance.h"
+#include "cluster/group/silences.h"
 #include "cluster/net/trips.h"
 #include "cluster/member/impl.h"
 #include "cluster/plan/pilot.h"
@@ -31,7 +32,6 @@ struct blx__pilot {
 	unsigned count;
 	struct track {
 		uint64_t id;
-		uint64_t known_ns;  /* since when it is a member */
 		uint64_t steady_ns; /* since when it keeps up; 0: it does not */
 	} tracks[BLX__MEMBERS_MAX];
 
@@ -58,7 +58,7 @@ static struct track track_of(const struct blx__pilot *pilot, unsigned from, uint
 			return pilot->tracks[i];
 		}
 	}
-	return (struct track){.id = id, .known_ns = pilot->ticked_ns};
+	return (struct track){.id = id};
 }
 
 static void observe(struct blx__pilot *pilot, struct blx__group *group)
@@ -116,10 +116,9 @@ static int read_member(struct blx__node *node, unsigned i)
 			member->role == BLX__SPARE || blx__joins_has_token(group, member->name),
 		.is_far = blx__distance_check_voter(group, member->id, NULL) != 0};
 	if (!blx__group_reaches(group, member->id)) {
-		uint64_t heard_ns = blx__peers_heard_ns(blx__group_info(group)->peers, member->id);
-		uint64_t since_ns = heard_ns > track->known_ns ? heard_ns : track->known_ns;
+		uint64_t silent_ns = blx__silence_ns(group, member->id);
 
-		facts->silent_ns = now_ns > since_ns ? now_ns - since_ns : 1;
+		facts->silent_ns = silent_ns != 0 ? silent_ns : 1;
 		facts->is_needed_by_group = blx__removal_is_blocked(&node->shards, member->id);
 		facts->has_services = !facts->is_voter && !facts->is_exempt && remove_ns != 0 &&
 				      facts->silent_ns >= remove_ns &&
@@ -186,7 +185,7 @@ static void look(struct blx__node *node)
 	}
 }
 
-/* A leader that was paused, or had no majority, cannot tell who was silent meanwhile. */
+/* A leader that was paused, or had no majority, cannot tell who has kept up meanwhile. */
 static bool has_lost_track(const struct blx__pilot *pilot, struct blx__group *group)
 {
 	return pilot->term != blx__group_term(group) || !blx__group_has_contact(group) ||

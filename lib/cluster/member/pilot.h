@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs autopilot on the leader: observes the members, asks the decider (plan/pilot.h), and starts
- * the change. Nothing of it is stored, so a new leader counts all times from its election. Loop
- * thread only.
+ * the change. A member's silence goes on under later leaders (group/silences.h). A member counts as
+ * stable only while one leader has seen it keep up without a gap. Loop thread only.
  */
 #ifndef BLX_NODE_PILOT_H
 #define BLX_NODE_PILOT_H

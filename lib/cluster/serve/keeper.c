@@ -6,24 +6,37 @@
 #include "core/base/time.h"
 #include "store/record/cluster/lease_record.h"
 #include "store/machine/region/region.h"
+#include "cluster/group/checkpoints.h"
 #include "cluster/group/group.h"
 #include "cluster/group/io/disk.h"
+#include "cluster/group/leader_time.h"
 #include "cluster/group/own_write.h"
+#include "cluster/serve/checkpoints_v6.h"
 
 #include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 /* With more changes than this, leases are noted before the next tick. */
 #define FOLLOW_AT 256
 
+/* The most leases that get a checkpoint in one turn of the loop. */
+#define RECORDS_MAX 4096
+
+/* The key of a checkpoint: the lease's id, and the revision of its value. */
+#define KEY_SIZE 40
+
 static void on_ended_all(struct blx__post *post);
+static void on_forget(uint64_t id, uint64_t revision, void *data);
 
 void blx__keeper_init(
 	struct blx__keeper *keeper, struct blx__group *group, struct blx__watches *watches)
 {
 	*keeper = (struct blx__keeper){.group = group,
 		.watches = watches,
-		.leases = {.hash_key = blx__group_env(group)->hash_key}};
-	keeper->checkpoints = (struct blx__checkpoints){.group = group, .leases = &keeper->leases};
+		.leases = {.hash_key = blx__group_env(group)->hash_key,
+			.forget = on_forget,
+			.data = keeper}};
 	blx__post_init(&keeper->post, on_ended_all, keeper);
 }
 
@@ -34,6 +47,83 @@ void blx__keeper_finish(struct blx__keeper *keeper)
 	blx__leases_finish(&keeper->leases);
 }
 
+/* ---- checkpoints ----------------------------------------------------------------- */
+
+static const char *key_of(uint64_t id, uint64_t revision, char ret_key[KEY_SIZE])
+{
+	(void)snprintf(ret_key, KEY_SIZE, "%016" PRIx64 " %" PRIu64, id, revision);
+	return ret_key;
+}
+
+static void on_forget(uint64_t id, uint64_t revision, void *data)
+{
+	struct blx__keeper *keeper = data;
+	char key[KEY_SIZE];
+
+	blx__checkpoints_end(keeper->group, BLX__CHECKPOINT_LEASE, key_of(id, revision, key));
+}
+
+static bool resume_one(const char *key, struct blx__checkpoint *checkpoint, void *data)
+{
+	struct blx__keeper *keeper = data;
+	char *rest;
+	struct blx__lease_wait wait = {.id = strtoull(key, &rest, 16)};
+
+	wait.revision = strtoull(rest, NULL, 10);
+	if (keeper->ticked_ns > checkpoint->since_ns) {
+		wait.spent_ns = keeper->ticked_ns - checkpoint->since_ns;
+	}
+	if (!blx__leases_resume(&keeper->leases, &wait)) {
+		return false;
+	}
+	checkpoint->length_ns = wait.length_ns;
+	return true;
+}
+
+/* If the previous leader had too little time to find a lease overdue, this one may have too. It
+ * then writes the checkpoint early, at the price of a write for the next renewal. That is too much
+ * if the first commit of the term was slow. */
+static void resume(struct blx__keeper *keeper)
+{
+	struct blx__group *group = keeper->group;
+	uint64_t loads = blx__checkpoints_loads(group);
+
+	if (loads == keeper->loads || loads == 0) {
+		return;
+	}
+	keeper->loads = loads;
+	blx__checkpoints_retain(group, BLX__CHECKPOINT_LEASE, resume_one, keeper);
+	if (keeper->leases.clock_ns < blx__group_timeout_ns(group)) {
+		blx__leases_hasten(&keeper->leases, blx__leader_time_prior_term_ns(group));
+	}
+}
+
+static void record_overdue(struct blx__keeper *keeper)
+{
+	struct blx__lease_wait wait;
+	char key[KEY_SIZE];
+
+	for (unsigned i = 0; i < RECORDS_MAX && keeper->loads != 0 &&
+			     blx__leases_overdue(&keeper->leases, &wait);
+		i++) {
+		blx__checkpoints_record(keeper->group, BLX__CHECKPOINT_LEASE,
+			key_of(wait.id, wait.revision, key),
+			(struct blx__checkpoint){.since_ns = keeper->ticked_ns - wait.spent_ns,
+				.length_ns = wait.length_ns});
+	}
+}
+
+/* Returns whether no later leader can continue the wait for the lease. */
+static bool clear(struct blx__keeper *keeper, uint64_t id)
+{
+	char key[KEY_SIZE];
+
+	return blx__checkpoints_v6_clear(keeper, id) &&
+	       (blx__checkpoints_are_none(keeper->group) ||
+		       blx__checkpoints_clear(keeper->group, BLX__CHECKPOINT_LEASE,
+			       key_of(id, blx__leases_revision(&keeper->leases, id), key)));
+}
+
 /* ---- following the leases -------------------------------------------------------- */
 
 static int begin(struct blx__keeper *keeper)
@@ -42,7 +132,7 @@ static int begin(struct blx__keeper *keeper)
 	int rv = BLX_ENOMEM;
 
 	keeper->leases.era = blx__checkpoints_era(keeper->group);
-	blx__checkpoints_on_reload(&keeper->checkpoints);
+	keeper->loads = 0;
 	if (image != NULL) {
 		rv = blx__leases_begin(
 			&keeper->leases, blx__image_tree(image), blx__image_meta(image)->revision);
@@ -51,19 +141,17 @@ static int begin(struct blx__keeper *keeper)
 	return rv;
 }
 
-/* Counts the time since the last call, as far as it counts for leases. */
+/* A time to live may be as short as a few ticks, so even a short delay of the loop must not use it
+ * up while the renewal waits in a socket. */
 static void advance(struct blx__keeper *keeper)
 {
-	struct blx__group *group = keeper->group;
-	uint64_t now = blx__group_now_ns(group);
-	uint64_t step = now - keeper->ticked_ns;
-	uint64_t step_max =
-		2 * (uint64_t)blx__group_info(group)->opts.heartbeat_ms * BLX__NS_PER_MS;
+	uint64_t now_ns = blx__leader_time_ns(keeper->group);
+	uint64_t step_ns = now_ns - keeper->ticked_ns;
+	uint64_t step_max_ns =
+		2 * (uint64_t)blx__group_info(keeper->group)->opts.heartbeat_ms * BLX__NS_PER_MS;
 
-	keeper->ticked_ns = now;
-	if (blx__group_has_contact(group)) {
-		blx__leases_pass(&keeper->leases, step < step_max ? step : step_max);
-	}
+	blx__leases_pass(&keeper->leases, step_ns < step_max_ns ? step_ns : step_max_ns);
+	keeper->ticked_ns = now_ns;
 }
 
 /* Brings the leases up to date with the applied changes and the time. Returns false if this
@@ -71,6 +159,7 @@ static void advance(struct blx__keeper *keeper)
 static bool follow(struct blx__keeper *keeper)
 {
 	struct blx__group *group = keeper->group;
+	bool is_same_leadership;
 	int rv = 0;
 
 	if (!blx__group_is_leader(group) || !blx__machine_is_primary(blx__group_machine(group))) {
@@ -80,14 +169,21 @@ static bool follow(struct blx__keeper *keeper)
 		}
 		return false;
 	}
-	if (keeper->term == blx__group_term(group)) {
+	is_same_leadership = keeper->term == blx__group_term(group) &&
+			     keeper->leases.era == blx__checkpoints_era(group);
+	keeper->leases.patience_ns =
+		BLX__CHECKPOINTS_PATIENCE_TIMEOUTS * blx__group_timeout_ns(group);
+	if (is_same_leadership) {
 		advance(keeper);
 		rv = blx__leases_follow(&keeper->leases, keeper->watches->history);
 	}
-	if (keeper->term != blx__group_term(group) || rv != 0) {
+	if (!is_same_leadership || rv != 0) {
 		rv = begin(keeper);
 		keeper->term = rv == 0 ? blx__group_term(group) : 0;
-		keeper->ticked_ns = blx__group_now_ns(group);
+		keeper->ticked_ns = blx__leader_time_ns(group);
+	}
+	if (rv == 0) {
+		resume(keeper);
 	}
 	return rv == 0;
 }
@@ -165,7 +261,7 @@ static void end_some(struct blx__keeper *keeper,
 	for (i = 0; i < count; i++) {
 		end_one(keeper, &due[i]);
 	}
-	blx__checkpoints_tick(&keeper->checkpoints);
+	record_overdue(keeper);
 	(void)blx__env_does(blx__group_env(keeper->group), before);
 }
 
@@ -230,16 +326,15 @@ void blx__keeper_answer(struct blx__keeper *keeper, struct blx__request *request
 		blx__request_fail(request, BLX_ENOMEM, "renew a lease: out of memory");
 	} else if (!blx__leases_keep(&keeper->leases, id)) {
 		blx__request_fail(request, BLX_ENOENT, "lease %016" PRIx64 " has ended", id);
-	} else if (blx__leases_has_checkpoint(&keeper->leases, id) &&
-		   blx__disk_majority_is_full(keeper->group, full, sizeof full)) {
+	} else if (clear(keeper, id)) {
+		keeper->kept++;
+		blx__request_finish(request, &response);
+	} else if (blx__disk_majority_is_full(keeper->group, full, sizeof full)) {
 		blx__request_fail(request, BLX_ENOSPC,
 			"renew lease %016" PRIx64 ": its checkpoint must be removed, but the disks "
 			"of %s are full; delete keys, or free some space there",
 			id, full);
-	} else if (!blx__checkpoints_clear(&keeper->checkpoints, id)) {
-		blx__group_defer(keeper->group, request);
 	} else {
-		keeper->kept++;
-		blx__request_finish(request, &response);
+		blx__group_defer(keeper->group, request);
 	}
 }

@@ -4,22 +4,20 @@
  *
  * Why a renewal can be relied on: it is answered only after a round of reads.h that began
  * after it arrived is confirmed and applied. So no other leader was elected before the
- * renewal arrived, and a later leader gives every lease its full time to live from its
- * election on. If a previous leader's entry revoked the lease, that entry has been applied by
- * then, and the answer is that the lease is gone. The renewal resets the time counted before
- * it arrived. A later leader deducts the time of a checkpoint, so the lease must have none then
- * (checkpoints.h).
+ * renewal arrived. If a previous leader's entry revoked the lease, that entry has been applied by
+ * then, and the answer is that the lease is gone. The renewal resets the time counted before it
+ * arrived. A later leader gives the lease its full time to live from its election on, unless the
+ * lease was overdue and has a checkpoint. So the answer waits until it has none
+ * (group/checkpoints.h).
  *
- * Why a lease never expires early: time counts only while this member leads and is in contact
- * with a majority. Between two ticks, at most the length of two ticks counts. A process that
- * was stopped, with all renewals waiting in its sockets, therefore counts almost none of that
- * time. An expired lease is revoked one tick later at the earliest, by a transaction that
- * requires it to be unchanged. Loop thread only.
+ * Leases count leader time (group/leader_time.h). A process that was stopped, with all renewals
+ * waiting in its sockets, therefore counts almost none of that time. An expired lease is revoked
+ * one tick later at the earliest, by a transaction that requires it to be unchanged. Loop thread
+ * only.
  */
 #ifndef BLX_SERVE_KEEPER_H
 #define BLX_SERVE_KEEPER_H
 
-#include "cluster/serve/checkpoints.h"
 #include "cluster/serve/watches.h"
 #include "store/request/request.h"
 #include "store/watch/leases.h"
@@ -35,9 +33,9 @@ struct blx__keeper {
 	struct blx__group *group;     /* borrowed */
 	struct blx__watches *watches; /* borrowed; own the history that the keeper follows */
 	struct blx__leases leases;
-	struct blx__checkpoints checkpoints;
 	uint64_t term;         /* the term in which this member counts time; 0: it does not count */
-	uint64_t ticked_ns;    /* when time was last counted */
+	uint64_t ticked_ns;    /* the leader time that the leases have reached */
+	uint64_t loads;        /* of the checkpoints, when the leases were resumed; 0: not yet */
 	unsigned ending;       /* revocations under way */
 	struct blx__post post; /* revokes more */
 	uint64_t kept;         /* counters: leases renewed, leases revoked */

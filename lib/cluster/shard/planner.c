@@ -3,6 +3,7 @@
 
 #include "cluster/group/io/disk.h"
 #include "cluster/group/membership/changes.h"
+#include "cluster/group/silences.h"
 #include "cluster/group/version.h"
 #include "cluster/shard/errand.h"
 #include "cluster/shard/removal_v5.h"
@@ -129,12 +130,9 @@ static bool note_full(struct blx__shards *shards, uint64_t id)
 			       blx__group_inside(shards->system).tree, BLX__SETTING_STABLE_AFTER);
 }
 
-/* A new leader gives each member its full time. */
 static struct blx__holder_facts facts_of(
 	struct blx__shards *shards, const struct blx__member *member)
 {
-	uint64_t heard_ns = blx__peers_heard_ns(blx__group_info(shards->system)->peers, member->id);
-	uint64_t since_ns = heard_ns > shards->leads_since_ns ? heard_ns : shards->leads_since_ns;
 	struct blx__holder_facts facts = {.id = member->id,
 		.may_hold = has_role(shards, member) && !is_leaving(shards, member->id),
 		.is_demoted = !has_role(shards, member),
@@ -143,8 +141,9 @@ static struct blx__holder_facts facts_of(
 		.lacks_scheduler = blx__peers_lacks_scheduler(
 			blx__group_info(shards->system)->peers, member->id)};
 
-	facts.is_lost = !facts.is_up && shards->settings.repair_after_ns != 0 &&
-			now_of(shards) - since_ns >= shards->settings.repair_after_ns;
+	facts.is_lost =
+		!facts.is_up && shards->settings.repair_after_ns != 0 &&
+		blx__silence_ns(shards->system, member->id) >= shards->settings.repair_after_ns;
 	return facts;
 }
 

@@ -50,8 +50,8 @@ static bool went_wrong(
 			scene->time_ns - migrated->ended_at >= wait_ns) {
 			continue;
 		}
-		if (blx__waits_elapsed(scene->waits, BLX__WAIT_MIGRATE_AGAIN, migrated->id,
-			    migrated->revision) < wait_ns) {
+		if (!blx__waits_is_over(scene->waits, BLX__WAIT_MIGRATE_AGAIN, migrated->id,
+			    migrated->revision, wait_ns)) {
 			return true;
 		}
 	}

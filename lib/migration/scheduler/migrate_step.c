@@ -184,7 +184,8 @@ bool blx__migration_is_late(const struct blx__migration_step *step, int64_t grac
 	}
 	/* The time of this state may be from the clock of a client, which may be wrong. */
 	if (record->state == BLX_MIGRATION_PREPARING) {
-		return blx__migration_preparing_ns(step) >= timeout_ms * BLX__NS_PER_MS;
+		return blx__waits_is_over(step->scene->waits, BLX__WAIT_PREPARING, step->seen->id,
+			step->seen->revision, timeout_ms * BLX__NS_PER_MS);
 	}
 	if (record->state == BLX_MIGRATION_COPYING) {
 		timeout_ms = blx__migration_copy_ms(record);

@@ -23,9 +23,12 @@ struct lease {
 	uint64_t revision;
 	uint64_t period_ns;
 	enum lease_state state;
-	struct blx__heap_item checkpoint; /* its key is when the next one is due */
-	uint64_t step_ns;                 /* 2/5 of its time to live; 0: it gets no checkpoints */
-	bool has_checkpoint;              /* in its record */
+	struct blx__heap_item overdue; /* its key is when the lease becomes overdue */
+	uint64_t usual_ns;             /* 2/5 of its time to live */
+	uint64_t delay_ns;             /* from a renewal until it is overdue */
+	bool is_renewed;               /* with this revision, since blx__leases_begin() */
+	bool is_overdue;               /* the caller has been told so */
+	bool has_checkpoint;           /* in its record */
 	bool is_writing;
 };
 
@@ -53,7 +56,7 @@ static void drop(struct blx__leases *leases, struct lease *lease)
 {
 	blx__list_remove(&lease->over);
 	blx__heap_remove(&leases->order, &lease->item);
-	blx__heap_remove(&leases->checkpoints, &lease->checkpoint);
+	blx__heap_remove(&leases->overdue, &lease->overdue);
 	blx__table_remove(&leases->table, &lease->link);
 	blx__free(lease);
 }
@@ -68,8 +71,12 @@ void blx__leases_finish(struct blx__leases *leases)
 	}
 	blx__table_finish(&leases->table);
 	blx__heap_finish(&leases->order);
-	blx__heap_finish(&leases->checkpoints);
-	*leases = (struct blx__leases){.hash_key = leases->hash_key, .era = leases->era};
+	blx__heap_finish(&leases->overdue);
+	*leases = (struct blx__leases){.hash_key = leases->hash_key,
+		.era = leases->era,
+		.patience_ns = leases->patience_ns,
+		.forget = leases->forget,
+		.data = leases->data};
 }
 
 /* ---- which leases exist --------------------------------------------------------- */
@@ -83,20 +90,39 @@ static void look_at(struct blx__leases *leases, struct lease *lease, uint64_t wh
 	INVARIANT(is_in); /* it has just left room for itself */
 }
 
-static void checkpoint_in(struct blx__leases *leases, struct lease *lease, uint64_t delay_ns)
+static uint64_t spent_ns_of(const struct blx__leases *leases, const struct lease *lease)
 {
-	blx__heap_remove(&leases->checkpoints, &lease->checkpoint);
-	if (lease->step_ns != 0) { /* without memory the lease only lives longer */
+	return lease->state != LEASE_RUNS || lease->item.key < leases->clock_ns
+		       ? lease->period_ns
+		       : leases->clock_ns + lease->period_ns - lease->item.key;
+}
+
+static void forget(struct blx__leases *leases, struct lease *lease)
+{
+	if (lease->is_overdue && leases->forget != NULL) {
+		leases->forget(lease->id, lease->revision, leases->data);
+	}
+	lease->is_overdue = false;
+}
+
+/* A lease that would soon expire anyway never becomes overdue. Without memory, neither does
+ * another. */
+static void overdue_in(struct blx__leases *leases, struct lease *lease, uint64_t delay_ns)
+{
+	delay_ns = delay_ns > leases->patience_ns ? delay_ns : leases->patience_ns;
+	blx__heap_remove(&leases->overdue, &lease->overdue);
+	if (delay_ns + leases->patience_ns / 2 < lease->period_ns) {
 		(void)blx__heap_insert(
-			&leases->checkpoints, &lease->checkpoint, leases->clock_ns + delay_ns);
+			&leases->overdue, &lease->overdue, leases->clock_ns + delay_ns);
 	}
 }
 
-static void checkpoint_next(struct blx__leases *leases, struct lease *lease)
+/* Returns when the lease is overdue after the renewal that arrives now. */
+static uint64_t next_delay_ns(const struct blx__leases *leases, const struct lease *lease)
 {
-	uint64_t max_ns = (uint64_t)BLX__LEASE_CHECKPOINT_MAX_MS * BLX__NS_PER_MS;
+	uint64_t habit_ns = spent_ns_of(leases, lease) / 8 * 9;
 
-	checkpoint_in(leases, lease, lease->step_ns < max_ns ? lease->step_ns : max_ns);
+	return habit_ns > lease->usual_ns ? habit_ns : lease->usual_ns;
 }
 
 static void run(struct blx__leases *leases, struct lease *lease, uint64_t spent_ns)
@@ -134,7 +160,10 @@ static struct lease *add(struct blx__leases *leases, uint64_t id)
 static int take_in(struct blx__leases *leases, const struct blx__item *item, uint64_t id)
 {
 	struct lease *lease = find(leases, id);
+	uint64_t delay_ns = lease != NULL ? next_delay_ns(leases, lease) : 0;
+	uint64_t first_max_ns = (uint64_t)BLX__LEASE_OVERDUE_MAX_MS * BLX__NS_PER_MS;
 	struct blx__lease_checkpoint checkpoint;
+	uint64_t old_period_ns = lease != NULL ? lease->period_ns : 0;
 	uint64_t ttl_ms;
 	int rv = blx__lease_decode(blx__item_value(item), item->value_len, &ttl_ms, &checkpoint);
 
@@ -148,16 +177,21 @@ static int take_in(struct blx__leases *leases, const struct blx__item *item, uin
 		return BLX_ENOMEM;
 	}
 	INVARIANT(item->mod_revision >= lease->revision);
+	forget(leases, lease);
 	lease->revision = item->mod_revision;
+	lease->is_renewed = false;
 	lease->period_ns = (ttl_ms + ttl_ms / BLX__LEASE_DRIFT_PART) * BLX__NS_PER_MS;
-	lease->step_ns = ttl_ms > BLX__LEASE_LONG_MS ? ttl_ms * BLX__NS_PER_MS / 5 * 2 : 0;
+	lease->usual_ns = ttl_ms * BLX__NS_PER_MS / 5 * 2;
 	lease->has_checkpoint = checkpoint.spent_ms != 0;
 	if (checkpoint.era != leases->era ||
 		checkpoint.spent_ms >= lease->period_ns / BLX__NS_PER_MS) {
 		checkpoint.spent_ms = 0;
 	}
 	run(leases, lease, checkpoint.spent_ms * BLX__NS_PER_MS);
-	checkpoint_next(leases, lease);
+	if (lease->period_ns != old_period_ns) { /* otherwise the write serves as a renewal */
+		delay_ns = lease->usual_ns < first_max_ns ? lease->usual_ns : first_max_ns;
+	}
+	overdue_in(leases, lease, delay_ns);
 	return 0;
 }
 
@@ -170,6 +204,7 @@ int blx__leases_begin(struct blx__leases *leases, const struct blx__tree *tree, 
 
 	blx__leases_finish(leases);
 	leases->seen = revision;
+	leases->began = revision;
 	for (; rv == 0 && blx__item_begins(item, BLX__LEASES_DIR, BLX__LEASES_DIR_LEN);
 		item = blx__cursor_next(&cursor)) {
 		uint64_t id;
@@ -199,6 +234,7 @@ static int take_change(struct blx__leases *leases, const struct blx__change *cha
 	}
 	lease = find(leases, id);
 	if (lease != NULL) {
+		forget(leases, lease);
 		drop(leases, lease);
 	}
 	return 0;
@@ -256,8 +292,14 @@ bool blx__leases_keep(struct blx__leases *leases, uint64_t id)
 	if (lease == NULL || lease->state == LEASE_TOLD) {
 		return false;
 	}
+	/* A renewal comes here when it arrives and when it is answered. */
+	if (!lease->is_renewed || spent_ns_of(leases, lease) >= lease->usual_ns / 2) {
+		lease->delay_ns = next_delay_ns(leases, lease);
+	}
+	overdue_in(leases, lease, lease->delay_ns);
+	forget(leases, lease);
 	run(leases, lease, 0);
-	checkpoint_in(leases, lease, lease->step_ns);
+	lease->is_renewed = true;
 	return true;
 }
 
@@ -316,30 +358,69 @@ void blx__leases_again(struct blx__leases *leases, uint64_t id)
 
 /* ---- checkpoints ---------------------------------------------------------------- */
 
-bool blx__leases_checkpoint_due(struct blx__leases *leases, struct blx__lease_spent *ret_spent)
+bool blx__leases_overdue(struct blx__leases *leases, struct blx__lease_wait *ret_wait)
 {
 	struct blx__heap_item *item;
 
-	while ((item = blx__heap_min(&leases->checkpoints)) != NULL &&
-		item->key <= leases->clock_ns) {
-		struct lease *lease = blx__container_of(item, struct lease, checkpoint);
-		uint64_t end_ns = lease->item.key;
+	while ((item = blx__heap_min(&leases->overdue)) != NULL && item->key <= leases->clock_ns) {
+		struct lease *lease = blx__container_of(item, struct lease, overdue);
 
-		checkpoint_next(leases, lease);
-		if (lease->state == LEASE_RUNS && !lease->is_writing && end_ns > leases->clock_ns) {
-			lease->is_writing = true;
-			*ret_spent = (struct blx__lease_spent){.id = lease->id,
+		blx__heap_remove(&leases->overdue, item);
+		if (spent_ns_of(leases, lease) < lease->period_ns) {
+			lease->is_overdue = true;
+			*ret_wait = (struct blx__lease_wait){.id = lease->id,
 				.revision = lease->revision,
-				.spent_ms = (leases->clock_ns + lease->period_ns - end_ns) /
-					    BLX__NS_PER_MS};
+				.spent_ns = spent_ns_of(leases, lease),
+				.length_ns = lease->period_ns};
 			return true;
 		}
 	}
 	return false;
 }
 
-bool blx__leases_checkpoint_stale(
-	struct blx__leases *leases, uint64_t id, struct blx__lease_spent *ret_spent)
+void blx__leases_hasten(struct blx__leases *leases, uint64_t term_ns)
+{
+	struct blx__table_link *link;
+
+	for (size_t at = 0; (link = blx__table_first(&leases->table, &at)) != NULL; at++) {
+		for (; link != NULL; link = link->next) {
+			struct lease *lease = lease_of(link);
+
+			if (lease->revision <= leases->began && !lease->is_renewed &&
+				!lease->is_overdue && lease->usual_ns > term_ns) {
+				overdue_in(leases, lease, 0);
+			}
+		}
+	}
+}
+
+bool blx__leases_resume(struct blx__leases *leases, struct blx__lease_wait *wait)
+{
+	struct lease *lease = find(leases, wait->id);
+
+	if (lease == NULL || lease->revision != wait->revision || lease->is_renewed) {
+		return false;
+	}
+	if (wait->spent_ns > spent_ns_of(leases, lease) && lease->state == LEASE_RUNS) {
+		run(leases, lease,
+			wait->spent_ns < lease->period_ns ? wait->spent_ns : lease->period_ns - 1);
+	}
+	blx__heap_remove(&leases->overdue, &lease->overdue);
+	lease->is_overdue = true;
+	wait->length_ns = lease->period_ns;
+	return true;
+}
+
+uint64_t blx__leases_revision(const struct blx__leases *leases, uint64_t id)
+{
+	const struct lease *lease = find(leases, id);
+
+	return lease != NULL ? lease->revision : 0;
+}
+
+/* ---- checkpoints of older leaders ------------------------------------------------ */
+
+bool blx__leases_checkpoint_stale(struct blx__leases *leases, uint64_t id)
 {
 	struct lease *lease = find(leases, id);
 
@@ -348,7 +429,6 @@ bool blx__leases_checkpoint_stale(
 		return false;
 	}
 	lease->is_writing = true;
-	*ret_spent = (struct blx__lease_spent){.id = id, .revision = lease->revision};
 	return true;
 }
 
@@ -359,13 +439,6 @@ void blx__leases_written(struct blx__leases *leases, uint64_t id)
 	if (lease != NULL) {
 		lease->is_writing = false;
 	}
-}
-
-bool blx__leases_has_checkpoint(const struct blx__leases *leases, uint64_t id)
-{
-	const struct lease *lease = find(leases, id);
-
-	return lease != NULL && lease->has_checkpoint;
 }
 
 bool blx__leases_is_clear(const struct blx__leases *leases, uint64_t id)

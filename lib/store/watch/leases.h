@@ -23,18 +23,23 @@
  * run faster than the holder's. */
 #define BLX__LEASE_DRIFT_PART 8
 
-/* A lease whose time to live is longer than this gets checkpoints (serve/checkpoints.h). */
-#define BLX__LEASE_LONG_MS 10000
+/* A lease is overdue when it was not renewed for 2/5 of its time to live, so a holder that renews
+ * after a third never is. A holder that has waited longer before gets that time, and an eighth
+ * more. A lease that was never renewed is overdue after this time at the latest. */
+#define BLX__LEASE_OVERDUE_MAX_MS 300000
 
-/* The time between checkpoints is 2/5 of the time to live, so a holder that renews after a third of
- * it causes none. It is at most this, except for the first checkpoint after a renewal. */
-#define BLX__LEASE_CHECKPOINT_MAX_MS 300000
+/* Tells that a lease which was returned as overdue, or resumed, is renewed, rewritten or gone. */
+typedef void (*blx__lease_forget_cb)(uint64_t id, uint64_t revision, void *data);
 
 struct blx__leases {
-	struct blx__table table;       /* by id */
-	struct blx__heap order;        /* the same leases, by when they expire */
-	struct blx__heap checkpoints;  /* the same, by when their next checkpoint is due */
-	uint64_t era;                  /* of the checkpoints that count; set like hash_key */
+	struct blx__table table;     /* by id */
+	struct blx__heap order;      /* the same leases, by when they expire */
+	struct blx__heap overdue;    /* some of them, by when they become overdue */
+	uint64_t era;                /* of the checkpoints in records that count */
+	uint64_t patience_ns;        /* no lease is overdue before this time */
+	blx__lease_forget_cb forget; /* may be NULL. It must not call these functions */
+	void *data;
+	uint64_t began;                /* the revision of blx__leases_begin() */
 	struct blx__list over;         /* those whose revocation has failed */
 	struct blx__hash_key hash_key; /* of the table; set it while the table is empty */
 	uint64_t clock_ns;             /* only time that counts */
@@ -49,17 +54,18 @@ struct blx__lease_due {
 	uint64_t revision; /* of its value */
 };
 
-/* A checkpoint to write. */
-struct blx__lease_spent {
+/* The wait for the renewal of a lease. */
+struct blx__lease_wait {
 	uint64_t id;
 	uint64_t revision; /* of its value */
-	uint64_t spent_ms;
+	uint64_t spent_ns;
+	uint64_t length_ns;
 };
 
 void blx__leases_finish(struct blx__leases *leases); /* a zeroed struct is empty */
 
-/* Loads the leases in the tree of that revision. Each has its full time from now, less its
- * checkpoint. BLX_ENOMEM: the struct is empty. */
+/* Loads the leases in the tree of that revision. Each has its full time from now, less a
+ * checkpoint in its record. BLX_ENOMEM: the struct is empty. */
 int blx__leases_begin(struct blx__leases *leases, const struct blx__tree *tree, uint64_t revision);
 
 /* Applies the changes since the last call. After BLX_ECOMPACTED or BLX_ENOMEM, call
@@ -85,18 +91,30 @@ size_t blx__leases_more(struct blx__leases *leases, struct blx__lease_due *ret_d
 /* The lease could not be revoked. Lets blx__leases_due() return it again. */
 void blx__leases_again(struct blx__leases *leases, uint64_t id);
 
-/* Returns true once for each checkpoint that is due. Call blx__leases_written() after the write. */
-bool blx__leases_checkpoint_due(struct blx__leases *leases, struct blx__lease_spent *ret_spent);
+/* ---- for the checkpoints of cluster/group/checkpoints.h ---- */
 
-/* The same for the removal of the lease's checkpoint, if it has one and no write is in flight. */
-bool blx__leases_checkpoint_stale(
-	struct blx__leases *leases, uint64_t id, struct blx__lease_spent *ret_spent);
+/* Returns true once for each lease that has become overdue. */
+bool blx__leases_overdue(struct blx__leases *leases, struct blx__lease_wait *ret_wait);
+
+/* Makes each lease overdue after patience_ns that is older than blx__leases_begin(), has not been
+ * renewed since, and would otherwise take more than term_ns. */
+void blx__leases_hasten(struct blx__leases *leases, uint64_t term_ns);
+
+/* Continues the wait of an earlier leader, and sets its length. Returns false if the lease has been
+ * renewed, rewritten or removed. */
+bool blx__leases_resume(struct blx__leases *leases, struct blx__lease_wait *wait);
+
+/* Returns the revision of the lease's value. 0: there is no such lease. */
+uint64_t blx__leases_revision(const struct blx__leases *leases, uint64_t id);
+
+/* ---- for the checkpoints that older leaders have written into a lease's record ---- */
+
+/* Returns true if the lease has one, and no removal is in flight. Call blx__leases_written() after
+ * the removal. */
+bool blx__leases_checkpoint_stale(struct blx__leases *leases, uint64_t id);
 
 /* The write of the lease's record has ended, with any result. */
 void blx__leases_written(struct blx__leases *leases, uint64_t id);
-
-/* Returns whether the lease's record has a checkpoint, of whatever era. */
-bool blx__leases_has_checkpoint(const struct blx__leases *leases, uint64_t id);
 
 /* Returns false if the lease has a checkpoint, of whatever era, or a write in flight. */
 bool blx__leases_is_clear(const struct blx__leases *leases, uint64_t id);

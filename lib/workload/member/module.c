@@ -114,19 +114,9 @@ static void migration_poll(struct blx__module *module)
 	if (migration->overseer.is_registering) {
 		blx__overseer_register(&migration->overseer);
 	}
-	if (migration->overseer.leadership.term != 0 &&
-		blx__group_info(migration->overseer.group)->leader !=
-			blx__group_own_id(migration->overseer.group)) {
-		blx__overseer_hand_over(&migration->overseer);
-	}
 	if (migration->steward.leader_due) {
 		blx__overseer_poll(&migration->overseer);
 	}
-}
-
-static void migration_inherit(struct blx__module *module, uint64_t from, struct blx__reader *reader)
-{
-	blx__overseer_inherit(&migration_of(module)->overseer, from, reader);
 }
 
 /* Every client reads the status, so it stays small. */
@@ -248,7 +238,6 @@ static const struct blx__module_ops module_ops = {
 	.drain_calls = &drain_calls,
 	.tick = migration_tick,
 	.poll = migration_poll,
-	.inherit = migration_inherit,
 	.status = migration_status,
 	.metrics = migration_metrics,
 	.is_halted = migration_is_halted,

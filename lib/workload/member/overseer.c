@@ -5,11 +5,13 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
+#include "cluster/group/checkpoints.h"
 #include "cluster/group/group.h"
+#include "cluster/group/leader_time.h"
+#include "cluster/group/silences.h"
 #include "store/machine/shard/catalog.h"
 #include "store/machine/region/region.h"
 #include "cluster/group/own_write.h"
-#include "store/request/protocol.h"
 #include "workload/leader/loop/hosts.h"
 #include "workload/host/run/steward.h"
 #include "store/record/table/fields.h"
@@ -37,6 +39,13 @@ static uint64_t op_mono_ns(void *data)
 	return blx__group_now_ns(overseer->group);
 }
 
+static uint64_t op_leader_ns(void *data)
+{
+	struct blx__overseer *overseer = data;
+
+	return blx__leader_time_ns(overseer->group);
+}
+
 static int64_t op_wall_ns(void *data)
 {
 	struct blx__overseer *overseer = data;
@@ -56,7 +65,7 @@ static uint64_t op_member(const char *name, uint64_t *ret_heard_ns, void *data)
 	struct blx__overseer *overseer = data;
 	uint64_t id = blx__group_member_id(overseer->group, name);
 
-	*ret_heard_ns = id != 0 ? blx__group_heard_ns(overseer->group, id, op_mono_ns(data)) : 0;
+	*ret_heard_ns = id != 0 ? blx__silence_of(overseer->group, id).heard_ns : 0;
 	return id;
 }
 
@@ -88,17 +97,28 @@ static int64_t op_waiting_boot(const char *name, void *data)
 	return blx__hosts_waiting_boot(overseer->hosts, name);
 }
 
-static const struct blx__silence *op_inherited(
-	const char *name, uint64_t *ret_received_ns, void *data)
+static struct blx__recorded_silence op_recorded(const char *name, void *data)
 {
-	struct blx__overseer *overseer = data;
-	const struct blx__silence *silence =
-		blx__handover_find(overseer->inherited, overseer->leadership, name);
+	struct blx__group *group = ((struct blx__overseer *)data)->group;
+	struct blx__recorded_silence silence = {.unrenewed_ns = 0};
 
-	if (silence != NULL) {
-		*ret_received_ns = overseer->inherited->received_ns;
+	if (!blx__checkpoints_are_none(group)) {
+		silence.unrenewed_ns =
+			blx__checkpoints_get(group, BLX__CHECKPOINT_HOST, name).since_ns;
+		silence.unheard_ns =
+			blx__silence_of(group, blx__group_member_id(group, name)).inherited_ns;
 	}
 	return silence;
+}
+
+static void op_resume_waits(void *data)
+{
+	blx__long_waits_resume(&((struct blx__overseer *)data)->long_waits);
+}
+
+static void op_record_waits(void *data)
+{
+	blx__long_waits_record(&((struct blx__overseer *)data)->long_waits);
 }
 
 static void on_reconciled(int code, void *data, uint64_t number)
@@ -270,6 +290,7 @@ static struct blx__power_view op_members(void *data)
 
 static const struct blx__reconcile_ops ops = {
 	.mono_ns = op_mono_ns,
+	.leader_ns = op_leader_ns,
 	.wall_ns = op_wall_ns,
 	.pin = op_pin,
 	.member = op_member,
@@ -277,82 +298,15 @@ static const struct blx__reconcile_ops ops = {
 	.lease_fault = op_lease_fault,
 	.attester = op_attester,
 	.waiting_boot = op_waiting_boot,
-	.inherited = op_inherited,
+	.recorded = op_recorded,
+	.resume_waits = op_resume_waits,
+	.record_waits = op_record_waits,
 	.submit = op_submit,
 	.share = op_share,
 	.route = op_route,
 	.is_current = op_is_current,
 	.members = op_members,
 };
-
-/* ---- a change of the leader ------------------------------------------------------ */
-
-static void encode_silence(struct blx__overseer *overseer, const char *name, struct blx__buf *bytes)
-{
-	struct blx__silence silence;
-
-	if (snprintf(silence.name, sizeof silence.name, "%s", name) < (int)sizeof silence.name) {
-		blx__reconcile_silence(&overseer->reconcile, overseer->led_ns, &silence);
-		blx__handover_encode_silence(bytes, &silence);
-	}
-}
-
-static void send_silences(struct blx__overseer *overseer)
-{
-	struct blx__group *group = overseer->group;
-	const struct blx__members *members = blx__group_members(group);
-	struct blx__buf bytes;
-
-	blx__buf_init(&bytes);
-	blx__handover_encode_head(&bytes, overseer->leadership);
-	for (unsigned i = 0; i < members->count; i++) {
-		encode_silence(overseer, members->list[i].name, &bytes);
-	}
-	/* The wait after a recovery is the silence of the empty name, which never renews. */
-	if (members->count < BLX__MEMBERS_MAX) {
-		encode_silence(overseer, "", &bytes);
-	}
-	for (unsigned i = 0; blx__buf_ok(&bytes) && i < members->count; i++) {
-		if (members->list[i].role == BLX__VOTER) {
-			/* Without it, the successor only waits longer. */
-			(void)blx__peers_send(blx__group_info(group)->peers, members->list[i].id,
-				BLX__KIND_HANDOVER, bytes.data, bytes.len);
-		}
-	}
-	blx__buf_finish(&bytes);
-}
-
-void blx__overseer_hand_over(struct blx__overseer *overseer)
-{
-	if (overseer->leadership.term == 0 || blx__group_is_leader(overseer->group)) {
-		return;
-	}
-	/* In a later term the list has forgotten the renewals of this one. */
-	if (overseer->hosts->term == overseer->leadership.term) {
-		send_silences(overseer);
-	}
-	overseer->leadership.term = 0;
-}
-
-/* Only a voter is believed, because it could lead and decide by itself. */
-void blx__overseer_inherit(
-	struct blx__overseer *overseer, uint64_t from, struct blx__reader *reader)
-{
-	const struct blx__member *sender = blx__group_member(overseer->group, from);
-	struct blx__handover *handover =
-		sender != NULL && sender->role == BLX__VOTER
-			? blx__handover_decode(reader, blx__group_now_ns(overseer->group))
-			: NULL;
-
-	if (handover == NULL || (overseer->inherited != NULL &&
-					overseer->inherited->ended.term >= handover->ended.term)) {
-		blx__free(handover);
-		return;
-	}
-	blx__free(overseer->inherited);
-	overseer->inherited = handover;
-	blx__reconcile_stir(&overseer->reconcile);
-}
 
 /* ---- the own record ------------------------------------------------------------- */
 
@@ -531,6 +485,8 @@ void blx__overseer_init(struct blx__overseer *overseer, struct blx__group *group
 {
 	*overseer = (struct blx__overseer){.group = group, .hosts = hosts, .steward = steward};
 	blx__reconcile_init(&overseer->reconcile, &ops, overseer);
+	overseer->long_waits =
+		(struct blx__long_waits){.group = group, .reconcile = &overseer->reconcile};
 	blx__timer_init(&overseer->deferred, on_deferred, overseer);
 }
 
@@ -554,7 +510,6 @@ void blx__overseer_finish(struct blx__overseer *overseer)
 	PRE(overseer->reconcile.under_way == 0 && !overseer->writing);
 
 	blx__reconcile_finish(&overseer->reconcile);
-	blx__free(overseer->inherited);
 	blx__free(overseer->host);
 }
 
@@ -574,14 +529,11 @@ static void reconcile(struct blx__overseer *overseer)
 	struct blx__group *group = overseer->group;
 	bool leads = blx__group_is_leader(group) && blx__group_has_contact(group) &&
 		     blx__machine_is_primary(blx__group_machine(group));
-	struct blx__leadership now = {.term = blx__group_term(group),
-		.epoch = blx__machine_region(blx__group_machine(group))->claim.epoch};
-	uint64_t term = now.term + now.epoch; /* after a promotion all waits begin again */
+	/* After a promotion all waits begin again. */
+	uint64_t term = blx__group_term(group) +
+			blx__machine_region(blx__group_machine(group))->claim.epoch;
 	const char *before = blx__env_does(blx__group_env(group), "placement");
 
-	blx__overseer_hand_over(overseer);
-	overseer->leadership = leads ? now : (struct blx__leadership){.term = 0};
-	overseer->led_ns = leads ? blx__group_now_ns(group) : 0;
 	if (blx__steward_leader_take(overseer->steward) || overseer->hosts->has_news) {
 		overseer->hosts->has_news = false;
 		blx__reconcile_stir(&overseer->reconcile);

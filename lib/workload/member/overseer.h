@@ -9,6 +9,7 @@
 
 #include "core/base/groups.h"
 #include "core/os/env.h"
+#include "workload/leader/loop/long_waits.h"
 #include "workload/leader/loop/reconcile.h"
 #include "store/record/table/structs.h"
 
@@ -33,9 +34,7 @@ struct blx__overseer {
 	uint64_t shifts;
 	uint32_t share_version;
 	struct blx__reconcile reconcile;
-	struct blx__leadership leadership; /* that of reconcile, if it leads the system group */
-	uint64_t led_ns;                   /* when that was last found to hold */
-	struct blx__handover *inherited;   /* owned; from the latest former leader. NULL: none */
+	struct blx__long_waits long_waits;
 	struct blx__timer deferred; /* for a run of reconcile that is due before the next tick */
 };
 
@@ -51,11 +50,6 @@ void blx__overseer_finish(struct blx__overseer *overseer);
 /* Call on each tick of the node, and after entries were applied. */
 void blx__overseer_tick(struct blx__overseer *overseer);
 void blx__overseer_poll(struct blx__overseer *overseer);
-/* Call when this member may have stopped leading. It then tells the voters of the silent hosts. */
-void blx__overseer_hand_over(struct blx__overseer *overseer);
-/* Takes such a frame. */
-void blx__overseer_inherit(
-	struct blx__overseer *overseer, uint64_t from, struct blx__reader *reader);
 /* Call after entries were applied, while is_registering is set. */
 void blx__overseer_register(struct blx__overseer *overseer);
 

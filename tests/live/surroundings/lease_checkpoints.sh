@@ -12,7 +12,11 @@ restart() {
 	ready a
 }
 now_ms() { date +%s%3N; }
-spent() { on a kv get "/:leases/$1" | jq '.checkpoint[1] // 0'; }
+spent() {
+	for record in $(on a kv ls /:waits || true); do
+		on a kv get "/:waits/${record##*/}" || true
+	done | awk -v lease="$1" '$2 == lease { ms = $1 } END { print ms + 0 }'
+}
 has_spent() { [ "$(spent "$1")" -ge "$2" ]; }
 is_gone() {
 	on a kv get --consistent "$1" && return 1
@@ -34,10 +38,16 @@ first=$(spent "$lease")
 restart
 on a kv rm /removed
 [ "$(on a lease ls -o json | jq length)" = 2 ] || fail "a lease has outlived its value"
-until_true 60 has_spent "$lease" $((first + 1000))
-second=$(spent "$lease")
-[ "$(on a kv get -o json "/:leases/$lease" | jq .version)" = 3 ] ||
-	fail "the count began again: $first ms, then $second ms"
+# A count that began again would get a checkpoint of 4400 ms too, so none may be lower than the last.
+second=$first
+has_gone_on() {
+	local ms
+	ms=$(spent "$lease")
+	[ "$ms" -ge "$second" ] || fail "the count began again: $second ms, then $ms ms"
+	second=$ms
+	[ "$ms" -ge $((first + 1000)) ]
+}
+until_true 60 has_gone_on
 
 echo "-- a renewal removes the checkpoint before it is answered"
 renewed=$(now_ms)

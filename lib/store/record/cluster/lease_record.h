@@ -33,7 +33,7 @@ uint64_t blx__lease_of_value(const uint8_t *key, size_t key_len);
 /* Reads the time to live from the record. BLX_EINVAL: not a valid lease. BLX_ENOMEM. */
 int blx__lease_ttl(const void *value, size_t len, uint64_t *ret_ttl_ms);
 
-/* The field "checkpoint" of a record, [era, spent_ms]: see serve/checkpoints.h. */
+/* The field "checkpoint" of a record, [era, spent_ms]: see serve/checkpoints_v6.h. */
 struct blx__lease_checkpoint {
 	uint64_t era;
 	uint64_t spent_ms; /* 0: the record has none */
@@ -46,10 +46,9 @@ struct blx__lease_checkpoint {
 int blx__lease_decode(const void *value, size_t len, uint64_t *ret_ttl_ms,
 	struct blx__lease_checkpoint *ret_checkpoint);
 
-/* Returns the record with this checkpoint. Free it with blx__free(). NULL: out of memory, or the
- * record would be too long. */
-char *blx__lease_with_checkpoint(
-	const void *value, size_t len, const struct blx__lease_checkpoint *checkpoint);
+/* Returns the record without its checkpoint. Free it with blx__free(). NULL: it has none, there is
+ * no memory, or the record would be too long. */
+char *blx__lease_without_checkpoint(const void *value, size_t len);
 
 /* Refuses puts below /:leases that are not valid leases: BLX_EINVAL, with the path. */
 blx__put_check blx__lease_put_check;

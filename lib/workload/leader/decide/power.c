@@ -240,8 +240,8 @@ static bool order_is_late(const struct target *target)
 			   (power->is_claimed ? BLX__FENCE_RUN_MS + BLX__FENCE_SLACK_MS : 0);
 
 	return power->order != BLX__FENCE_ORDER_NONE &&
-	       blx__waits_elapsed(target->scene->waits, BLX__WAIT_FENCE_ORDER, target->node->name,
-		       blx__table_hash(order, sizeof order)) >= limit_ms * (int64_t)BLX__NS_PER_MS;
+	       blx__waits_is_over(target->scene->waits, BLX__WAIT_FENCE_ORDER, target->node->name,
+		       blx__table_hash(order, sizeof order), limit_ms * (int64_t)BLX__NS_PER_MS);
 }
 
 /* Returns the order that the record should have. */

@@ -13,19 +13,34 @@
 static const struct {
 	enum blx__scene_roll roll; /* has the record of the wait's name */
 	bool outlasts_changes;     /* its cause is not the revision of that record */
+	const char *word;          /* is stored */
 } kinds[BLX__WAIT_KINDS] = {
-	[BLX__WAIT_FAILURE_SHOWN] = {BLX__SCENE_SERVICES, false},
-	[BLX__WAIT_GATES] = {BLX__SCENE_SERVICES, false},
-	[BLX__WAIT_DATA_REPORTS] = {BLX__SCENE_SERVICES, false},
-	[BLX__WAIT_COPY] = {BLX__SCENE_SERVICES, false},
-	[BLX__WAIT_ROLLOUT] = {BLX__SCENE_DEPLOYMENTS, true},
-	[BLX__WAIT_RECHECK] = {BLX__SCENE_DEPLOYMENTS, false},
-	[BLX__WAIT_KEEP_RETRY] = {BLX__SCENE_DEPLOYMENTS, false},
-	[BLX__WAIT_PREPARING] = {BLX__SCENE_MIGRATIONS, false},
-	[BLX__WAIT_MIGRATE_AGAIN] = {BLX__SCENE_MIGRATED, false},
-	[BLX__WAIT_FENCE_ORDER] = {BLX__SCENE_NODES, true},
-	[BLX__WAIT_FIRST_RENEWAL] = {BLX__SCENE_NODES, false},
+	[BLX__WAIT_FAILURE_SHOWN] = {BLX__SCENE_SERVICES, false, NULL},
+	[BLX__WAIT_GATES] = {BLX__SCENE_SERVICES, false, NULL},
+	[BLX__WAIT_DATA_REPORTS] = {BLX__SCENE_SERVICES, false, NULL},
+	[BLX__WAIT_COPY] = {BLX__SCENE_SERVICES, false, "copy"},
+	[BLX__WAIT_ROLLOUT] = {BLX__SCENE_DEPLOYMENTS, true, "rollout"},
+	[BLX__WAIT_RECHECK] = {BLX__SCENE_DEPLOYMENTS, false, NULL},
+	[BLX__WAIT_KEEP_RETRY] = {BLX__SCENE_DEPLOYMENTS, false, NULL},
+	[BLX__WAIT_PREPARING] = {BLX__SCENE_MIGRATIONS, false, "preparing"},
+	[BLX__WAIT_MIGRATE_AGAIN] = {BLX__SCENE_MIGRATED, false, "migrate-again"},
+	[BLX__WAIT_FENCE_ORDER] = {BLX__SCENE_NODES, true, "fence-order"},
+	[BLX__WAIT_FIRST_RENEWAL] = {BLX__SCENE_NODES, false, NULL},
 };
+
+bool blx__wait_kind_has_revision(enum blx__wait_kind kind)
+{
+	PRE(kind < BLX__WAIT_KINDS);
+
+	return !kinds[kind].outlasts_changes;
+}
+
+const char *blx__wait_kind_word(enum blx__wait_kind kind)
+{
+	PRE(kind < BLX__WAIT_KINDS);
+
+	return kinds[kind].word;
+}
 
 static uint64_t hash_of(enum blx__wait_kind kind, const char *name)
 {
@@ -76,6 +91,8 @@ struct blx__leader_wait *blx__waits_begin(struct blx__waits *waits, enum blx__wa
 
 	wait = wait != NULL ? wait : add_wait(waits, kind, name);
 	if (wait != NULL) {
+		waits->changes += wait->length_ns != 0;
+		wait->length_ns = wait->cause == cause ? wait->length_ns : 0;
 		wait->progress = wait->cause == cause ? wait->progress : 0;
 		wait->cause = cause;
 		wait->since_ns = waits->now_ns - elapsed_ns;
@@ -101,12 +118,25 @@ int64_t blx__waits_elapsed(
 	return wait != NULL ? waits->now_ns - wait->since_ns : 0;
 }
 
+bool blx__waits_is_over(struct blx__waits *waits, enum blx__wait_kind kind, const char *name,
+	uint64_t cause, int64_t length_ns)
+{
+	struct blx__leader_wait *wait = find_or_begin(waits, kind, name, cause);
+
+	if (wait != NULL && length_ns > wait->length_ns) {
+		wait->length_ns = length_ns;
+		waits->changes++;
+	}
+	return (wait != NULL ? waits->now_ns - wait->since_ns : 0) >= length_ns;
+}
+
 void blx__waits_note_progress(struct blx__waits *waits, enum blx__wait_kind kind, const char *name,
 	uint64_t cause, uint64_t progress)
 {
 	struct blx__leader_wait *wait = find_or_begin(waits, kind, name, cause);
 
 	if (wait != NULL && progress > wait->progress) {
+		waits->changes++;
 		wait->progress = progress;
 		wait->since_ns = waits->now_ns;
 	}
@@ -114,6 +144,7 @@ void blx__waits_note_progress(struct blx__waits *waits, enum blx__wait_kind kind
 
 static void remove_wait(struct blx__waits *waits, struct blx__leader_wait *wait)
 {
+	waits->changes += wait->length_ns != 0;
 	blx__table_remove(&waits->table, &wait->link);
 	blx__free(wait);
 }
@@ -168,14 +199,18 @@ void blx__waits_finish(struct blx__waits *waits)
 	*waits = (struct blx__waits){.now_ns = waits->now_ns};
 }
 
-static bool has_lost_record(const struct blx__leader_wait *wait, const void *data)
+bool blx__wait_has_lost_record(const struct blx__leader_wait *wait, const struct blx__scene *scene)
 {
-	const struct blx__scene *scene = data;
 	const struct blx__roll_head *record =
 		blx__roll_find(&scene->rolls[kinds[wait->kind].roll], wait->name);
 
 	return record == NULL ||
 	       (!kinds[wait->kind].outlasts_changes && record->revision > wait->cause);
+}
+
+static bool has_lost_record(const struct blx__leader_wait *wait, const void *data)
+{
+	return blx__wait_has_lost_record(wait, data);
 }
 
 void blx__waits_prune(struct blx__waits *waits, const struct blx__scene *scene)

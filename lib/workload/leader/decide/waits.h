@@ -35,13 +35,15 @@ struct blx__leader_wait {
 	uint64_t cause;
 	uint64_t progress; /* the most that blx__waits_note_progress() has been told */
 	int64_t since_ns;  /* at most now_ns */
+	int64_t length_ns; /* the most that blx__waits_is_over() has been asked for */
 };
 
 /* A zeroed table is empty. */
 struct blx__waits {
-	int64_t now_ns;          /* set by the owner; never decreases */
+	int64_t now_ns;          /* leader time, set by the owner; never decreases */
 	struct blx__table table; /* owns its waits */
 	size_t pruned_count;     /* the waits that the last pruning has left */
+	uint64_t changes;        /* counts those of the waits that have a length */
 };
 
 /* Ends all waits. The table remains usable, and keeps its time. */
@@ -51,6 +53,17 @@ void blx__waits_finish(struct blx__waits *waits);
  * not begin, so it only lasts longer. */
 int64_t blx__waits_elapsed(
 	struct blx__waits *waits, enum blx__wait_kind kind, const char *name, uint64_t cause);
+
+/* Returns whether the wait has lasted for that long, likewise. Only a wait with a length can go on
+ * under the next leader (loop/long_waits.h). */
+bool blx__waits_is_over(struct blx__waits *waits, enum blx__wait_kind kind, const char *name,
+	uint64_t cause, int64_t length_ns);
+
+/* Returns whether the cause of its waits is the revision of their records. */
+bool blx__wait_kind_has_revision(enum blx__wait_kind kind);
+
+/* Returns the word for the kind in a checkpoint. NULL: its waits are too short to need any. */
+const char *blx__wait_kind_word(enum blx__wait_kind kind);
 
 /* Begins the wait as if it had lasted for elapsed_ns. NULL: out of memory. */
 struct blx__leader_wait *blx__waits_begin(struct blx__waits *waits, enum blx__wait_kind kind,
@@ -77,6 +90,9 @@ void blx__waits_end_if(struct blx__waits *waits,
 	bool (*is_over)(const struct blx__leader_wait *wait, const void *data), const void *data);
 
 struct blx__scene;
+
+/* Returns whether the record of the wait is gone or has changed. */
+bool blx__wait_has_lost_record(const struct blx__leader_wait *wait, const struct blx__scene *scene);
 
 /* Ends the waits whose records are gone or have changed, once the table has doubled in size. No
  * decision depends on when that happens. */

@@ -23,7 +23,7 @@ static int explain_in(struct blx__reconcile *reconcile, const struct blx__image 
 		return BLX_ENOENT;
 	}
 	blx__service_wait_of(scene, service,
-		(int64_t)(ops->mono_ns(reconcile->data) - reconcile->looked_ns), ret_wait);
+		(int64_t)ops->leader_ns(reconcile->data) - reconcile->waits.now_ns, ret_wait);
 	return 0;
 }
 

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workload/leader/loop/hosts.h"
 
+#include "cluster/group/checkpoints.h"
 #include "cluster/group/group.h"
+#include "cluster/group/leader_time.h"
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
@@ -11,6 +13,7 @@
 #include "store/record/cluster/fence_agent.h"
 #include "store/record/table/names.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -30,8 +33,7 @@ void blx__hosts_init(struct blx__hosts *hosts, struct blx__group *group)
 /* ---- the list of hosts ----------------------------------------------------------- */
 
 /* Forgets the renewals of a previous term. Hosts with transactions under way stay in the
- * list, because the end of those transactions is still reported. A former leader keeps the renewals
- * until it leads again, because it tells its successor of them. */
+ * list, because the end of those transactions is still reported. */
 static void follow(struct blx__hosts *hosts)
 {
 	unsigned i;
@@ -150,14 +152,43 @@ static bool has_reported(const char *name, void *data)
 	return host != NULL && host->halted_in == hosts->generation &&
 	       blx__halt_has_expired(&hosts->halt, blx__group_inside(hosts->group).tree,
 		       host->halted_lease_ms,
-		       (int64_t)(blx__group_now_ns(hosts->group) - hosts->generation_ns));
+		       (int64_t)(blx__leader_time_ns(hosts->group) - hosts->generation_ns));
+}
+
+static bool is_of_generation(const char *key, struct blx__checkpoint *checkpoint, void *data)
+{
+	(void)checkpoint;
+	return strcmp(key, data) == 0;
+}
+
+/* The demotion itself bars all renewals, so any leader's count may go on. */
+static void share_halt_wait(struct blx__hosts *hosts)
+{
+	int64_t stop_ms = hosts->halt.stop_ms != 0 ? hosts->halt.stop_ms : BLX__STOP_TIMEOUT_MS;
+	uint64_t recorded_ns;
+	char key[24];
+
+	(void)snprintf(key, sizeof key, "%" PRIu64, hosts->generation);
+	blx__checkpoints_retain(hosts->group, BLX__CHECKPOINT_HALT, is_of_generation, key);
+	recorded_ns = blx__checkpoints_get(hosts->group, BLX__CHECKPOINT_HALT, key).since_ns;
+	if (recorded_ns != 0 && recorded_ns < hosts->generation_ns) {
+		hosts->generation_ns = recorded_ns;
+	}
+	if (recorded_ns != 0 ||
+		blx__leader_time_ns(hosts->group) - hosts->generation_ns >=
+			BLX__CHECKPOINTS_PATIENCE_TIMEOUTS * blx__group_timeout_ns(hosts->group)) {
+		blx__checkpoints_record(hosts->group, BLX__CHECKPOINT_HALT, key,
+			(struct blx__checkpoint){.since_ns = hosts->generation_ns,
+				.length_ns =
+					(uint64_t)blx__fence_ns(BLX__LEASE_MAX_MS, stop_ms, 0)});
+	}
 }
 
 bool blx__hosts_are_halted(struct blx__hosts *hosts)
 {
 	struct blx__machine *machine = blx__group_machine(hosts->group);
 	const struct blx__region *region = blx__machine_region(machine);
-	uint64_t now = blx__group_now_ns(hosts->group);
+	uint64_t now = blx__leader_time_ns(hosts->group);
 
 	if (region->role == BLX__REGION_PRIMARY) {
 		return false;
@@ -169,9 +200,13 @@ bool blx__hosts_are_halted(struct blx__hosts *hosts)
 		hosts->halt = (struct blx__halt){.has_reported = has_reported, .data = hosts};
 	}
 	/* The wait for a silent host depends on the records of all services. */
-	return blx__holdings_have_all_services(blx__machine_inside(machine).holdings) &&
-	       blx__plan_is_halted(&hosts->halt, blx__machine_inside(machine).tree,
-		       (int64_t)(now - hosts->generation_ns));
+	if (blx__holdings_have_all_services(blx__machine_inside(machine).holdings) &&
+		blx__plan_is_halted(&hosts->halt, blx__machine_inside(machine).tree,
+			(int64_t)(now - hosts->generation_ns))) {
+		return true;
+	}
+	share_halt_wait(hosts);
+	return false;
 }
 
 /* Returns false if the cluster is the primary. */
@@ -389,8 +424,9 @@ void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
 			name);
 		return;
 	}
-	INVARIANT(host->kept_ns <= blx__group_now_ns(group));
-	host->kept_ns = blx__group_now_ns(group);
+	INVARIANT(host->kept_ns <= blx__leader_time_ns(group));
+	host->kept_ns = blx__leader_time_ns(group);
+	(void)blx__checkpoints_clear(group, BLX__CHECKPOINT_HOST, name); /* the answer asks again */
 	host->waiting_boot = 0;
 	blx__group_read(group, request);
 }
@@ -415,11 +451,16 @@ void blx__hosts_answer(struct blx__hosts *hosts, struct blx__request *request)
 	if (body_decode(request, &body)) {
 		standing = standing_of(hosts->group, &body);
 	}
-	if (standing.is_known && !standing.is_other_boot) {
-		blx__request_finish(request, &response);
-	} else {
+	if (!standing.is_known || standing.is_other_boot) {
 		blx__request_fail(request, BLX_EBUSY,
 			"renew a host lease: the node was declared dead, is being powered off, or "
 			"has booted again");
+	} else if (!blx__checkpoints_clear(hosts->group, BLX__CHECKPOINT_HOST, body.name)) {
+		blx__request_fail(request, BLX_EBUSY,
+			"renew the host lease of %s: the checkpoint of its silence is being "
+			"removed",
+			body.name);
+	} else {
+		blx__request_finish(request, &response);
 	}
 }

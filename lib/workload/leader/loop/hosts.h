@@ -11,8 +11,9 @@
  *   - A renewal is answered when a round of reads.h that began after it arrived is
  *     confirmed. No other leader can answer one that arrived after this leader was
  *     elected. Earlier renewals arrived before that election, and from it on this
- *     leader counts the time of every silent host, unless its predecessor has told it
- *     more (handover.h).
+ *     leader counts the time of every silent host, unless the silence has a checkpoint.
+ *   - A renewal is refused until the host's silence has no checkpoint, and cannot get one from an
+ *     earlier write (cluster/group/checkpoints.h).
  *   - A renewal is refused while a transaction takes something from the host, until
  *     that transaction is known to be applied or never to be. Otherwise the host
  *     would have a lease with an outdated state.
@@ -47,8 +48,8 @@
 
 struct blx__host_kept {
 	char name[BLX_NAME_SIZE];
-	uint64_t kept_ns;   /* when the last renewal arrived; 0: none in this term */
-	unsigned taking;    /* transactions under way that take something from the host */
+	uint64_t kept_ns; /* when the last renewal arrived, in leader time; 0: none in this term */
+	unsigned taking;  /* transactions under way that take something from the host */
 	uint64_t halted_in; /* the generation in which the host has reported; 0: none */
 	/* The lease that must expire before that report counts, in ms. 0: its boot has reported. */
 	int64_t halted_lease_ms;
@@ -80,7 +81,7 @@ struct blx__hosts {
 		attests_since_ns; /* this leader has expected attestations since then; 0: not yet */
 	struct blx__group_set needed; /* the groups that attestations must cover */
 	bool has_news; /* the health of a node may have changed; the reader clears it */
-	/* This member has known since then that the cluster is no primary in this generation. */
+	/* The cluster has been no primary in this generation since that leader time, or longer. */
 	uint64_t generation;
 	uint64_t generation_ns;
 	struct blx__halt halt;
@@ -88,7 +89,7 @@ struct blx__hosts {
 
 void blx__hosts_init(struct blx__hosts *hosts, struct blx__group *group);
 
-/* Returns when this leader last renewed the host's lease. 0: not yet. */
+/* Returns when this leader last renewed the host's lease, in leader time. 0: not yet. */
 uint64_t blx__hosts_kept_ns(struct blx__hosts *hosts, const char *name);
 
 /* Returns why the host has said lately that it cannot use a lease. NULL: it has not. The string is
@@ -116,7 +117,7 @@ void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request);
 void blx__hosts_answer(struct blx__hosts *hosts, struct blx__request *request);
 
 /* Returns whether the cluster is no primary, and none of its hosts runs an exclusive service. The
- * wait for silent hosts begins with the first call. */
+ * wait for silent hosts begins with the first call at any leader. */
 bool blx__hosts_are_halted(struct blx__hosts *hosts);
 
 /* In record.c. Reads the record of a node from the replica. Returns false if it does not

@@ -95,72 +95,69 @@ void blx__reconcile_ended(struct blx__reconcile *reconcile, int code)
 	reconcile->changed += code == 0;
 }
 
-static int64_t age_at(uint64_t from_ns, uint64_t now, uint64_t at_ns)
-{
-	uint64_t since = at_ns > from_ns ? at_ns : from_ns;
+/* ---- silences -------------------------------------------------------------------- */
 
-	return now > since ? (int64_t)(now - since) : 0;
+/* Returns when this member began to lead. A gap in its majority does not matter: leader time pauses
+ * meanwhile, and in one term only this leader grants renewals. */
+static uint64_t began_ns_of(const struct blx__reconcile *reconcile)
+{
+	return reconcile->term == BLX__RECONCILE_REMOTE ? reconcile->remote_ns
+							: reconcile->elected_ns;
 }
 
-/* Returns the earliest time from which a host's missing renewals count.
- *
- * No host can renew while the leader lacks a majority, so afterwards it gets its full time. But a
- * host that has failed only waits for its fences, and those may count from the election: in one
- * term, only this leader grants renewals. Otherwise each such gap would put the failover off. */
-static uint64_t unrenewed_from_ns(struct blx__reconcile *reconcile, const char *name)
+static struct blx__recorded_silence recorded_of(struct blx__reconcile *reconcile, const char *name)
 {
-	const struct blx__scene_node *node =
-		reconcile->term == reconcile->elected_term &&
-				reconcile->elected_ns != reconcile->since_ns
-			? blx__scene_node_of(&reconcile->scene, name)
-			: NULL;
-
-	INVARIANT(reconcile->elected_ns <= reconcile->since_ns);
-
-	return node != NULL && node->facts.status == BLX_HOST_FAILED ? reconcile->elected_ns
-								     : reconcile->since_ns;
+	return reconcile->ops->recorded != NULL ? reconcile->ops->recorded(name, reconcile->data)
+						: (struct blx__recorded_silence){.unheard_ns = 0};
 }
 
-/* Returns how long ago a renewal or a message has arrived. at_ns is that of the last one that this
- * member knows of. */
-static int64_t silence_at(struct blx__reconcile *reconcile, uint64_t now, uint64_t at_ns,
-	const char *name, bool is_of_renewals)
+/* Returns when a silence began. last_ns is the last sign that this member knows of. */
+static uint64_t silent_since(
+	const struct blx__reconcile *reconcile, uint64_t last_ns, uint64_t recorded_ns)
 {
-	uint64_t from_ns =
-		is_of_renewals ? unrenewed_from_ns(reconcile, name) : reconcile->since_ns;
-	int64_t own_ns = age_at(from_ns, now, at_ns);
-	uint64_t received_ns = 0;
-	const struct blx__silence *before;
-	int64_t all_ns;
+	uint64_t since_ns = recorded_ns != 0 ? recorded_ns : began_ns_of(reconcile);
 
-	/* Any renewal of this term counts, also one before the first run. */
-	if (reconcile->ops->inherited == NULL ||
-		(is_of_renewals ? at_ns != 0 : at_ns >= reconcile->since_ns)) {
-		return own_ns;
+	return last_ns > since_ns ? last_ns : since_ns;
+}
+
+static int64_t age_of(const struct blx__reconcile *reconcile, uint64_t since_ns)
+{
+	int64_t age_ns = reconcile->waits.now_ns - (int64_t)since_ns;
+
+	return age_ns > 0 ? age_ns : 0;
+}
+
+uint64_t blx__reconcile_unrenewed_since(struct blx__reconcile *reconcile, const char *name)
+{
+	return silent_since(reconcile, reconcile->ops->kept_ns(name, reconcile->data),
+		recorded_of(reconcile, name).unrenewed_ns);
+}
+
+static bool has_renewed(struct blx__reconcile *reconcile, const char *name)
+{
+	return reconcile->ops->kept_ns(name, reconcile->data) >= began_ns_of(reconcile);
+}
+
+/* Returns for how long this leader has waited for the first sign of the host with this record. */
+static int64_t first_wait_ns(struct blx__reconcile *reconcile, const struct blx__scene_node *node)
+{
+	return blx__waits_elapsed(
+		&reconcile->waits, BLX__WAIT_FIRST_RENEWAL, node->name, node->revision);
+}
+
+int64_t blx__reconcile_awaited_ns(
+	struct blx__reconcile *reconcile, const struct blx__scene_node *node)
+{
+	int64_t unrenewed_ns =
+		age_of(reconcile, blx__reconcile_unrenewed_since(reconcile, node->name));
+	int64_t first_ns;
+
+	if (has_renewed(reconcile, node->name) ||
+		recorded_of(reconcile, node->name).unrenewed_ns != 0) {
+		return unrenewed_ns;
 	}
-	before = reconcile->ops->inherited(name, &received_ns, reconcile->data);
-	if (before == NULL || now < received_ns || at_ns >= received_ns) {
-		return own_ns;
-	}
-	/* No host could renew its lease without a leader, so that time is not held against it. */
-	all_ns = (int64_t)(is_of_renewals ? before->unrenewed_ns : before->unheard_ns) +
-		 age_at(from_ns, now, received_ns);
-	return all_ns > own_ns ? all_ns : own_ns;
-}
-
-void blx__reconcile_silence(
-	struct blx__reconcile *reconcile, uint64_t at_ns, struct blx__silence *silence)
-{
-	uint64_t kept_ns = reconcile->ops->kept_ns(silence->name, reconcile->data);
-	uint64_t heard_ns = 0;
-
-	PRE(reconcile->term != 0 && reconcile->term != BLX__RECONCILE_REMOTE);
-
-	(void)reconcile->ops->member(silence->name, &heard_ns, reconcile->data);
-	silence->unrenewed_ns =
-		(uint64_t)silence_at(reconcile, at_ns, kept_ns, silence->name, true);
-	silence->unheard_ns =
-		(uint64_t)silence_at(reconcile, at_ns, heard_ns, silence->name, false);
+	first_ns = first_wait_ns(reconcile, node);
+	return first_ns < unrenewed_ns ? first_ns : unrenewed_ns;
 }
 
 /* Counts up to the start of the run, which saves reading the clock for each node and service. An
@@ -177,8 +174,7 @@ static int64_t kept_ago_ns(const char *name, void *data)
 	if (node != NULL && node->power.is_off) {
 		return INT64_MAX;
 	}
-	return silence_at(reconcile, reconcile->looked_ns,
-		reconcile->ops->kept_ns(name, reconcile->data), name, true);
+	return age_of(reconcile, blx__reconcile_unrenewed_since(reconcile, name));
 }
 
 /* ---- nodes ---------------------------------------------------------------------- */
@@ -211,13 +207,6 @@ static int64_t silence_ns_of(const struct blx__health_limits *limits, int health
 	return health == BLX_HEALTH_DEGRADED ? limits->degraded_ns : limits->failed_ns;
 }
 
-/* Returns since when this leader waits for the first sign of the host that has this record. */
-static uint64_t seen_ns_of(struct blx__reconcile *reconcile, const struct blx__scene_node *node)
-{
-	return reconcile->looked_ns - (uint64_t)blx__waits_elapsed(&reconcile->waits,
-					      BLX__WAIT_FIRST_RENEWAL, node->name, node->revision);
-}
-
 /* Returns why the host has no lease that it can use; NULL: it may have one. Before its first
  * renewal with this leader, a healthy node gets the time of a lease, and no other node heals. */
 static const char *lease_fault_of(struct blx__reconcile *reconcile, struct blx__scene_node *node)
@@ -225,20 +214,15 @@ static const char *lease_fault_of(struct blx__reconcile *reconcile, struct blx__
 	const struct blx__reconcile_ops *ops = reconcile->ops;
 	const char *told =
 		ops->lease_fault != NULL ? ops->lease_fault(node->name, reconcile->data) : NULL;
-	uint64_t kept_ns = ops->kept_ns(node->name, reconcile->data);
-	bool is_kept = kept_ns >= reconcile->since_ns;
-	uint64_t seen_ns = is_kept ? kept_ns : seen_ns_of(reconcile, node);
+	int64_t awaited_ns = blx__reconcile_awaited_ns(reconcile, node);
 
 	if (told != NULL) {
 		return told;
 	}
-	if (!is_kept && node->facts.health != BLX_HEALTH_HEALTHY) {
+	if (!has_renewed(reconcile, node->name) && node->facts.health != BLX_HEALTH_HEALTHY) {
 		return BLX__LEASE_NOT_RENEWED;
 	}
-	return age_at(reconcile->since_ns, reconcile->looked_ns, seen_ns) >=
-			       node->facts.lease * BLX__NS_PER_MS
-		       ? BLX__LEASE_NOT_RENEWED
-		       : NULL;
+	return awaited_ns >= node->facts.lease * BLX__NS_PER_MS ? BLX__LEASE_NOT_RENEWED : NULL;
 }
 
 /* A new node gets the time of a lease for its first attestation. */
@@ -253,7 +237,7 @@ static void judge_attestation(struct blx__reconcile *reconcile, const struct blx
 	}
 	ops->attester(node->name, &attester, reconcile->data);
 	if (!attester.has_attested) {
-		uint64_t seen_ns = seen_ns_of(reconcile, node);
+		uint64_t seen_ns = reconcile->looked_ns - (uint64_t)first_wait_ns(reconcile, node);
 
 		attester.heard_ns = attester.heard_ns > seen_ns ? attester.heard_ns : seen_ns;
 	}
@@ -275,11 +259,12 @@ static struct blx__node_heard heard_of(
 	struct blx__node_heard heard = {
 		.gone = node->claimed && member != (uint64_t)node->facts.member,
 		.never = member == 0 || heard_ns == 0,
-		.age_ns = silence_at(reconcile, reconcile->looked_ns, heard_ns, node->name, false),
+		.age_ns = age_of(reconcile, silent_since(reconcile, heard_ns,
+						    recorded_of(reconcile, node->name).unheard_ns)),
 		.kept_ago_ns = kept_ago_ns(node->name, reconcile),
 		.lease_fault = lease_fault_of(reconcile, node)};
 
-	if (heard_ns < reconcile->since_ns && heard.age_ns < recorded_ns) {
+	if (heard_ns < began_ns_of(reconcile) && heard.age_ns < recorded_ns) {
 		heard.age_ns = recorded_ns;
 	}
 	if (reconcile->scene.has_agents && node->power.is_off &&
@@ -290,8 +275,7 @@ static struct blx__node_heard heard_of(
 	if (heard.lease_fault != NULL && heard.age_ns >= reconcile->scene.limits.degraded_ns) {
 		heard.lease_fault = BLX__LEASE_NOT_HEARD;
 	}
-	if (node->facts.status == BLX_HOST_FAILED &&
-		reconcile->ops->kept_ns(node->name, reconcile->data) < reconcile->since_ns) {
+	if (node->facts.status == BLX_HOST_FAILED && !has_renewed(reconcile, node->name)) {
 		heard.kept_ago_ns = INT64_MAX;
 	}
 	return heard;
@@ -473,6 +457,9 @@ static void look(
 	reconcile->is_current = reconcile->is_current ||
 				(!scene->share.is_remote && reconcile->ops->is_current != NULL &&
 					reconcile->ops->is_current(reconcile->data));
+	if (!scene->share.is_remote && reconcile->ops->resume_waits != NULL) {
+		reconcile->ops->resume_waits(reconcile->data);
+	}
 	if ((scene->share.is_remote && !scene->share.is_sharded) ||
 		blx__scene_look(scene, blx__image_tree(image), blx__image_meta(image)->revision,
 			reconcile->ops->wall_ns(reconcile->data), kept_ago_ns, reconcile) != 0) {
@@ -488,26 +475,34 @@ static void look(
 	if (!scene->share.is_remote) {
 		look_at_nodes(reconcile, passed_ns);
 	}
+	if (!scene->share.is_remote && reconcile->ops->record_waits != NULL) {
+		reconcile->ops->record_waits(reconcile->data);
+	}
 	blx__waits_prune(&reconcile->waits, scene);
 }
 
-static bool is_of_rollout(const struct blx__leader_wait *wait, const void *data)
+/* Under another leader, a host may have renewed its lease, and a rollout may have made progress.
+ * Only an unchanged revision proves that a wait has gone on. */
+static bool is_of_one_term(const struct blx__leader_wait *wait, const void *data)
 {
 	(void)data;
-	return wait->kind == BLX__WAIT_ROLLOUT;
+	return !blx__wait_kind_has_revision(wait->kind) || wait->kind == BLX__WAIT_FIRST_RENEWAL;
 }
 
-/* The waits count the time in which this member leads with a majority. A rollout may have made
- * progress under the leader of a term in between. */
-static void advance_waits(struct blx__reconcile *reconcile, uint64_t term, uint64_t now)
+static void change_role(struct blx__reconcile *reconcile, uint64_t term)
 {
-	if (term != 0 && reconcile->term != 0) {
-		reconcile->waits.now_ns += (int64_t)(now - reconcile->ticked_ns);
+	uint64_t leader_ns = reconcile->ops->leader_ns(reconcile->data);
+
+	if (term == BLX__RECONCILE_REMOTE) {
+		reconcile->remote_ns = leader_ns;
+	} else if (term != 0 && term != reconcile->elected_term) {
+		reconcile->elected_term = term;
+		reconcile->elected_ns = leader_ns;
+		blx__waits_end_if(&reconcile->waits, is_of_one_term, NULL);
 	}
-	reconcile->ticked_ns = now;
-	if (term != BLX__RECONCILE_REMOTE && term > reconcile->elected_term + 1) {
-		blx__waits_end_if(&reconcile->waits, is_of_rollout, NULL);
-	}
+	reconcile->term = term;
+	reconcile->is_prepared = false;
+	reconcile->is_current = false;
 }
 
 void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
@@ -516,16 +511,8 @@ void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
 	struct blx__image *image;
 	uint64_t passed_ns;
 
-	advance_waits(reconcile, term, now);
-	if (term != 0 && term != BLX__RECONCILE_REMOTE && term != reconcile->elected_term) {
-		reconcile->elected_term = term;
-		reconcile->elected_ns = now;
-	}
 	if (term != reconcile->term) {
-		reconcile->term = term;
-		reconcile->since_ns = now;
-		reconcile->is_prepared = false;
-		reconcile->is_current = false;
+		change_role(reconcile, term);
 		reconcile->looked_ns = now;
 	}
 	if (reconcile->power_ns != 0 && now >= reconcile->power_ns) {
@@ -539,6 +526,7 @@ void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
 		return;
 	}
 	reconcile->looked_ns = now;
+	reconcile->waits.now_ns = (int64_t)reconcile->ops->leader_ns(reconcile->data);
 	reconcile->stirred = false;
 	image = reconcile->ops->pin(reconcile->data);
 	if (image != NULL) {

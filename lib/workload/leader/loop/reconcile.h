@@ -6,8 +6,9 @@
  * next run decides again.
  *
  * Beside the decoded records, the loop remembers its waits (decide/waits.h), and when this member
- * began to lead: a new leader gives every node its full time, less what its predecessor has waited
- * (handover.h). It reaches everything else through a table of functions. Loop thread only.
+ * began to lead. All waits count leader time (cluster/group/leader_time.h), and long_waits.h
+ * carries them to the next leader. The loop reaches everything else through a table of functions.
+ * Loop thread only.
  */
 #ifndef BLX_HOST_RECONCILE_H
 #define BLX_HOST_RECONCILE_H
@@ -16,22 +17,31 @@
 #include "workload/leader/decide/scene/scene.h"
 #include "store/kv/txn.h"
 #include "store/machine/image.h"
-#include "workload/leader/loop/handover.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
 struct blx__attester;
 
+/* Stands for the hosts of the cluster before a recovery, as if they were one that never renews. */
+#define BLX__RECONCILE_FORMER_HOSTS ""
+
+/* What the checkpoints say of a member's silence. Its times are leader time; 0: nothing. */
+struct blx__recorded_silence {
+	uint64_t unrenewed_ns; /* no leader has granted a renewal that arrived later */
+	uint64_t unheard_ns;
+};
+
 struct blx__reconcile_ops {
-	uint64_t (*mono_ns)(void *data);
+	uint64_t (*mono_ns)(void *data); /* for the pace of the passes, and for attestations */
+	uint64_t (*leader_ns)(void *data);
 	int64_t (*wall_ns)(void *data);
 	/* Returns an image; the caller owns the reference. NULL: out of memory. */
 	struct blx__image *(*pin)(void *data);
 	/* Returns the id of the member with that name; 0: none. *ret_heard_ns: when it was
-	 * last heard. For this member that is now; 0: never. */
+	 * last heard, in leader time. For this member that is now; 0: never. */
 	uint64_t (*member)(const char *name, uint64_t *ret_heard_ns, void *data);
-	/* Returns when this leader last renewed the host's lease. 0: not yet. */
+	/* Returns when this leader last renewed the host's lease, in leader time. 0: not yet. */
 	uint64_t (*kept_ns)(const char *name, void *data);
 	/* Returns why the host says that it cannot use a lease; NULL: it does not say so. The
 	 * function may be NULL. */
@@ -41,10 +51,11 @@ struct blx__reconcile_ops {
 	/* Returns the boot that asks for the host's lease, which another boot has. 0: none. The
 	 * function may be NULL. */
 	int64_t (*waiting_boot)(const char *name, void *data);
-	/* Returns for how long the member had been silent under earlier leaders, and since when
-	 * this one knows that. NULL: not known. The function may be NULL. */
-	const struct blx__silence *(*inherited)(
-		const char *name, uint64_t *ret_received_ns, void *data);
+	/* These three may be NULL. The last two are called before and after each pass of the leader
+	 * of the system group. */
+	struct blx__recorded_silence (*recorded)(const char *name, void *data);
+	void (*resume_waits)(void *data);
+	void (*record_waits)(void *data);
 	/* Submits a transaction; returns false if that fails. The transaction is encoded
 	 * before this returns. When it ends, blx__reconcile_ended() must be called. from is
 	 * the host that something is taken from, whose lease is not renewed until then;
@@ -69,12 +80,12 @@ struct blx__reconcile_ops {
 struct blx__reconcile {
 	const struct blx__reconcile_ops *ops;
 	void *data;
-	uint64_t term;     /* the term in which this member leads; 0: it does not lead */
-	uint64_t since_ns; /* when it began to lead, or regained its majority */
-	/* The latest term in which it has led the system group, and when that began. */
+	uint64_t term; /* the term in which this member leads; 0: it does not lead */
+	/* The latest term in which it has led the system group. In leader time: when that began,
+	 * and when it last began to lead only other groups. */
 	uint64_t elected_term;
 	uint64_t elected_ns;
-	uint64_t ticked_ns;
+	uint64_t remote_ns;
 	uint64_t looked_ns;
 	uint64_t pause_ns;  /* from then to the next run, without a change; 0: the default */
 	bool is_prepared;   /* the scene has read most records, in this term */
@@ -107,10 +118,13 @@ void blx__reconcile_stir(struct blx__reconcile *reconcile);
  * run for a change. 0: the next tick is soon enough. */
 uint64_t blx__reconcile_delay_ns(const struct blx__reconcile *reconcile);
 
-/* Fills in for how long the member of that name had been silent at this time, at which this member
- * was the leader. Call it before the tick that ends the term. */
-void blx__reconcile_silence(
-	struct blx__reconcile *reconcile, uint64_t at_ns, struct blx__silence *silence);
+/* Returns the leader time after which no renewal of the host has arrived that any leader has
+ * granted, or that this one may still grant. */
+uint64_t blx__reconcile_unrenewed_since(struct blx__reconcile *reconcile, const char *name);
+
+/* Returns for how long the leaders have expected a renewal of the host, as of the last pass. */
+int64_t blx__reconcile_awaited_ns(
+	struct blx__reconcile *reconcile, const struct blx__scene_node *node);
 
 void blx__reconcile_ended(struct blx__reconcile *reconcile, int code);
 

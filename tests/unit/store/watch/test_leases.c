@@ -106,41 +106,87 @@ Test(leases, one_is_told_once_and_only_when_it_was_over_before, .init = begin, .
 
 static void grant_spent(uint64_t id, uint64_t era, uint64_t spent_ms)
 {
-	static const char record[] = "{\"ttl_ms\": 80000}";
-	struct blx__lease_checkpoint checkpoint = {.era = era, .spent_ms = spent_ms};
-	char *value = blx__lease_with_checkpoint(record, strlen(record), &checkpoint);
+	char value[96];
 
-	cr_assert_not_null(value);
+	(void)snprintf(value, sizeof value,
+		"{\"ttl_ms\":80000,\"checkpoint\":[%" PRIu64 ",%" PRIu64 "]}", era, spent_ms);
 	feed_line(&feed, BLX__TXN_PUT, path_of(id), value);
 	cr_assert_eq(feed_commit(&feed), 0);
-	blx__free(value);
 }
 
-Test(leases, only_a_long_one_that_is_not_renewed_gets_checkpoints, .init = begin, .fini = end)
+static void count_forgotten(uint64_t id, uint64_t revision, void *data)
 {
-	struct blx__lease_spent spent;
-	unsigned i;
+	++*(unsigned *)data;
+}
 
-	(void)grant(1, BLX__LEASE_LONG_MS);
-	(void)grant(2, LONG_MS);
+Test(leases, only_one_that_is_not_renewed_becomes_overdue, .init = begin, .fini = end)
+{
+	struct blx__lease_wait wait;
+	unsigned forgotten = 0;
+	uint64_t revision;
+
+	leases = (struct blx__leases){
+		.patience_ns = 2000 * MS, .forget = count_forgotten, .data = &forgotten};
+	(void)grant(1, 2500); /* it ends too soon afterwards */
+	revision = grant(2, LONG_MS);
 	restart();
-	for (i = 0; i < 5; i++) {
-		blx__leases_pass(&leases, LONG_MS / 3 * MS);
-		cr_assert_not(blx__leases_checkpoint_due(&leases, &spent));
-		cr_assert(blx__leases_keep(&leases, 2));
+	for (unsigned i = 0; i < 80; i++) {
+		blx__leases_pass(&leases, 1000 * MS);
+		cr_assert_not(blx__leases_overdue(&leases, &wait));
+		cr_assert(i % 26 != 25 || blx__leases_keep(&leases, 2));
 	}
-	cr_assert(blx__leases_is_clear(&leases, 2));
+	cr_assert(blx__leases_keep(&leases, 2));
 	blx__leases_pass(&leases, LONG_MS / 2 * MS);
-	cr_assert(blx__leases_checkpoint_due(&leases, &spent));
-	cr_assert_eq(spent.id, 2);
-	cr_assert_eq(spent.spent_ms, LONG_MS / 2);
-	cr_assert_not(blx__leases_checkpoint_due(&leases, &spent));
-	cr_assert_not(blx__leases_is_clear(&leases, 2), "the write may still be applied");
+	cr_assert(blx__leases_overdue(&leases, &wait));
+	cr_assert_eq(wait.id, 2);
+	cr_assert_eq(wait.revision, revision);
+	cr_assert_eq(wait.spent_ns, LONG_MS / 2 * MS);
+	cr_assert_not(blx__leases_overdue(&leases, &wait), "it is told once");
+	cr_assert_eq(forgotten, 0);
+	cr_assert(blx__leases_keep(&leases, 2));
+	cr_assert_eq(forgotten, 1);
+}
+
+Test(leases, a_holder_that_always_renews_late_is_overdue_only_once, .init = begin, .fini = end)
+{
+	struct blx__lease_wait wait;
+	unsigned overdue = 0;
+
+	(void)grant(1, LONG_MS);
+	restart();
+	for (unsigned i = 0; i < 5; i++) {
+		blx__leases_pass(&leases, LONG_MS / 4 * 3 * MS);
+		overdue += blx__leases_overdue(&leases, &wait);
+		cr_assert(blx__leases_keep(&leases, 1));
+		blx__leases_pass(&leases, MS);
+		cr_assert(blx__leases_keep(&leases, 1)); /* the answer */
+	}
+	cr_assert_eq(overdue, 1);
+}
+
+Test(leases, a_wait_resumes_only_for_the_same_silence, .init = begin, .fini = end)
+{
+	struct blx__lease_wait waits[] = {{1, grant(1, LONG_MS), 60000 * MS, 0},
+		{2, grant(2, LONG_MS), 60000 * MS, 0}, {3, grant(3, LONG_MS), 60000 * MS, 0},
+		{4, 1, 60000 * MS, 0}};
+	struct blx__lease_due one;
+
+	(void)grant(3, LONG_MS);
+	restart();
+	cr_assert(blx__leases_keep(&leases, 2));
+	cr_assert(blx__leases_resume(&leases, &waits[0]));
+	cr_assert_not(blx__leases_resume(&leases, &waits[1]), "it was renewed");
+	cr_assert_not(blx__leases_resume(&leases, &waits[2]), "it was written again");
+	cr_assert_not(blx__leases_resume(&leases, &waits[3]), "it is gone");
+	blx__leases_pass(&leases, 30000 * MS - 1);
+	cr_assert_eq(due(&one) + due(&one), 0);
+	blx__leases_pass(&leases, 1);
+	cr_assert_eq(due(&one) + due(&one), 1);
+	cr_assert_eq(one.id, 1);
 }
 
 Test(leases, a_new_leader_deducts_only_a_checkpoint_of_its_era, .init = begin, .fini = end)
 {
-	struct blx__lease_spent spent;
 	struct blx__lease_due one;
 
 	leases.era = 5;
@@ -155,9 +201,8 @@ Test(leases, a_new_leader_deducts_only_a_checkpoint_of_its_era, .init = begin, .
 	cr_assert_eq(one.id, 1);
 
 	cr_assert_not(blx__leases_is_clear(&leases, 2), "its era may come back");
-	cr_assert(blx__leases_checkpoint_stale(&leases, 2, &spent));
-	cr_assert_eq(spent.spent_ms, 0);
-	cr_assert_not(blx__leases_checkpoint_stale(&leases, 2, &spent), "it is being removed");
+	cr_assert(blx__leases_checkpoint_stale(&leases, 2));
+	cr_assert_not(blx__leases_checkpoint_stale(&leases, 2), "it is being removed");
 	(void)grant(2, LONG_MS);
 	cr_assert_eq(blx__leases_follow(&leases, feed.history), 0);
 	blx__leases_written(&leases, 2);

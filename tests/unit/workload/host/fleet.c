@@ -207,6 +207,7 @@ void fleet_init(uint64_t lease_ns)
 			.submit = agent_submit,
 			.wake = agent_wake},
 		.leader_ops = {.mono_ns = mono_ns,
+			.leader_ns = mono_ns,
 			.wall_ns = wall_ns,
 			.member = leader_member,
 			.kept_ns = leader_kept_ns,

@@ -32,7 +32,8 @@ static struct {
 	uint64_t term;
 	uint64_t last_index;
 	uint64_t applied;
-	struct blx__subject subject; /* who asks; zeroed: unknown */
+	struct blx__checkpoint checkpoint; /* of the wait for the halt */
+	struct blx__subject subject;       /* who asks; zeroed: unknown */
 } world;
 
 /* ---- what hosts.c asks of the rest ---------------------------------------------- */
@@ -78,6 +79,35 @@ bool blx__group_is_leader(const struct blx__group *group)
 {
 	(void)group;
 	return world.leader;
+}
+
+uint64_t blx__leader_time_ns(struct blx__group *system)
+{
+	(void)system;
+	return 1000 + world.now_ns;
+}
+
+bool blx__checkpoints_clear(
+	struct blx__group *system, enum blx__checkpoint_kind kind, const char *key)
+{
+	return true;
+}
+
+struct blx__checkpoint blx__checkpoints_get(
+	struct blx__group *system, enum blx__checkpoint_kind kind, const char *key)
+{
+	return world.checkpoint;
+}
+
+void blx__checkpoints_record(struct blx__group *system, enum blx__checkpoint_kind kind,
+	const char *key, struct blx__checkpoint checkpoint)
+{
+	world.checkpoint = checkpoint;
+}
+
+void blx__checkpoints_retain(struct blx__group *system, enum blx__checkpoint_kind kind,
+	bool (*keep)(const char *key, struct blx__checkpoint *checkpoint, void *data), void *data)
+{
 }
 
 void blx__group_read(struct blx__group *group, struct blx__request *request)
@@ -359,4 +389,16 @@ Test(hosts, the_halt_of_another_boot_counts_only_after_the_fence, .init = begin,
 	cr_assert_not(blx__hosts_are_halted(&world.hosts));
 	world.now_ns = 20 * BLX__NS_PER_S;
 	cr_assert(blx__hosts_are_halted(&world.hosts), "(5 s + 10 s) * 5/4 + 1 s have passed");
+}
+
+Test(hosts, the_wait_for_a_halt_goes_on_under_another_leader, .init = begin, .fini = end)
+{
+	feed_put(&world.feed, "/:nodes/h", "{\"member\":104,\"lease\":5000}");
+	order(BLX__REGION_DEMOTE);
+	cr_assert_not(blx__hosts_are_halted(&world.hosts));
+	world.now_ns = 19 * BLX__NS_PER_S;
+	blx__hosts_init(&world.hosts, &world.group);
+	cr_assert_not(blx__hosts_are_halted(&world.hosts));
+	world.now_ns = 20 * BLX__NS_PER_S;
+	cr_assert(blx__hosts_are_halted(&world.hosts));
 }

@@ -117,10 +117,11 @@ struct world {
 	uint64_t kept_ns;  /* likewise */
 	unsigned pending;  /* submitted and not ended */
 	unsigned submits;
-	bool lose;                      /* what is submitted fails */
-	bool departed;                  /* "n" is no member any more */
-	bool joined;                    /* and another has its name */
-	struct blx__handover *handover; /* owned */
+	bool lose;                             /* what is submitted fails */
+	bool departed;                         /* "n" is no member any more */
+	bool joined;                           /* and another has its name */
+	uint64_t paused_ns;                    /* leader time is behind mono_ns by this */
+	struct blx__recorded_silence recorded; /* of "n" */
 };
 
 static struct world world;
@@ -129,6 +130,12 @@ static uint64_t mono_ns(void *data)
 {
 	(void)data;
 	return world.mono_ns;
+}
+
+static uint64_t leader_ns(void *data)
+{
+	(void)data;
+	return world.mono_ns - world.paused_ns;
 }
 
 static int64_t wall_ns(void *data)
@@ -182,12 +189,10 @@ static uint64_t kept_ns(const char *name, void *data)
 	return strcmp(name, "n") == 0 ? world.kept_ns : 0;
 }
 
-static const struct blx__silence *inherited(const char *name, uint64_t *ret_received_ns, void *data)
+static struct blx__recorded_silence recorded(const char *name, void *data)
 {
 	(void)data;
-	*ret_received_ns = world.handover != NULL ? world.handover->received_ns : 0;
-	return blx__handover_find(
-		world.handover, (struct blx__leadership){.term = world.reconcile.term}, name);
+	return strcmp(name, "n") == 0 ? world.recorded : (struct blx__recorded_silence){0, 0};
 }
 
 static bool submit(const struct blx__txn *txn, const char *from, void *data)
@@ -203,11 +208,12 @@ static bool submit(const struct blx__txn *txn, const char *from, void *data)
 }
 
 static const struct blx__reconcile_ops ops = {.mono_ns = mono_ns,
+	.leader_ns = leader_ns,
 	.wall_ns = wall_ns,
 	.pin = pin,
 	.member = member,
 	.kept_ns = kept_ns,
-	.inherited = inherited,
+	.recorded = recorded,
 	.submit = submit};
 
 static void put(const char *key, size_t key_len, const char *value)
@@ -231,7 +237,6 @@ static void end(void)
 {
 	blx__reconcile_finish(&world.reconcile);
 	blx__tree_unref(world.tree);
-	blx__free(world.handover);
 }
 
 /* So much later, with ticks all the time. */
@@ -244,6 +249,7 @@ static void pass(int64_t ns, uint64_t term)
 									     : (uint64_t)(100 * MS);
 
 		world.mono_ns += step;
+		world.paused_ns += term == 0 ? step : 0;
 		world.wall_ns += (int64_t)step;
 		blx__reconcile_tick(&world.reconcile, term);
 		for (; world.pending > 0; world.pending--) {
@@ -384,7 +390,7 @@ Test(reconcile, a_member_of_the_same_name_gets_the_node_when_nothing_can_run_the
 	blx__free(info.extra);
 }
 
-Test(reconcile, a_new_leader_gives_everyone_the_whole_time, .init = begin, .fini = end)
+Test(reconcile, without_a_checkpoint_a_new_leader_gives_the_whole_time, .init = begin, .fini = end)
 {
 	uint64_t term;
 
@@ -509,37 +515,23 @@ static void begin_with_host(void)
 	put(":nodes\0n", 8, "{\"status\":\"Active\",\"cpu\":4,\"member\":1,\"lease\":10000}");
 }
 
-/* The leader of that term says that "n" has been silent for 20 s. */
-static void hand_over(struct blx__leadership ended)
+/* The checkpoints say that "n" has been silent for 20 s. */
+static void inherit(void)
 {
-	struct blx__silence silence = {"n", 20 * S, 20 * S};
-	struct blx__buf bytes = {.data = NULL};
-	struct blx__reader reader;
-
-	blx__handover_encode_head(&bytes, ended);
-	blx__handover_encode_silence(&bytes, &silence);
-	reader = blx__reader_of(bytes.data, bytes.len - 1);
-	cr_assert_null(blx__handover_decode(&reader, world.mono_ns));
-	reader = blx__reader_of(bytes.data, bytes.len);
-	world.handover = blx__handover_decode(&reader, world.mono_ns);
-	cr_assert_not_null(world.handover);
-	blx__buf_finish(&bytes);
+	world.heard_ns = 0;
+	world.recorded.unrenewed_ns = world.recorded.unheard_ns = leader_ns(NULL) - 20 * S;
 }
 
 static uint64_t unrenewed_ns(void)
 {
-	struct blx__silence silence = {.name = "n"};
-
-	blx__reconcile_silence(&world.reconcile, world.mono_ns, &silence);
-	return silence.unrenewed_ns;
+	return leader_ns(NULL) - blx__reconcile_unrenewed_since(&world.reconcile, "n");
 }
 
-TestSuite(handover, .init = begin_with_host, .fini = end);
+TestSuite(checkpoint, .init = begin_with_host, .fini = end);
 
-Test(handover, the_wait_goes_on_but_not_while_nobody_leads)
+Test(checkpoint, the_wait_goes_on_but_not_while_nobody_leads)
 {
-	pass(S, 0);
-	hand_over((struct blx__leadership){.term = 1});
+	inherit();
 	pass(7 * S, 0);
 	blx__reconcile_tick(&world.reconcile, 2);
 	pass(9 * S, 2);
@@ -550,38 +542,13 @@ Test(handover, the_wait_goes_on_but_not_while_nobody_leads)
 	cr_assert_eq(health_of(":nodes\0n", 8), BLX_HEALTH_FAILED);
 }
 
-Test(handover, a_late_message_makes_the_wait_longer)
+Test(checkpoint, a_renewal_ends_the_silence_even_before_the_first_run)
 {
-	blx__reconcile_tick(&world.reconcile, 2);
-	pass(5 * S, 2);
-	hand_over((struct blx__leadership){.term = 1});
-	pass(S, 2);
-	cr_assert_eq(unrenewed_ns(), 21 * S);
-}
-
-Test(handover, a_renewal_ends_the_silence_even_before_the_first_run)
-{
-	hand_over((struct blx__leadership){.term = 1});
+	inherit();
 	world.kept_ns = world.mono_ns - 1;
 	blx__reconcile_tick(&world.reconcile, 2);
 	pass(S, 2);
-	cr_assert_eq(unrenewed_ns(), S);
-}
-
-Test(handover, another_leader_may_have_renewed_in_a_term_between)
-{
-	hand_over((struct blx__leadership){.term = 1});
-	blx__reconcile_tick(&world.reconcile, 3);
-	pass(S, 3);
-	cr_assert_eq(unrenewed_ns(), S);
-}
-
-Test(handover, a_promotion_begins_the_wait_again)
-{
-	hand_over((struct blx__leadership){.term = 1, .epoch = 1});
-	blx__reconcile_tick(&world.reconcile, 2);
-	pass(S, 2);
-	cr_assert_eq(unrenewed_ns(), S);
+	cr_assert_eq(unrenewed_ns(), S + 1);
 }
 
 /* ---- a leader that loses its majority for a moment ----------------------------------------- */
@@ -606,13 +573,14 @@ static bool is_owned(void)
 
 TestSuite(contact, .init = begin_with_service, .fini = end);
 
-Test(contact, the_fence_of_a_failed_host_goes_on)
+Test(contact, the_fence_pauses_and_goes_on)
 {
-	pass(40 * S, 1);
-	pass(S, 0);
-	pass(10 * S, 1);
+	for (unsigned i = 0; i < 3; i++) {
+		pass(20 * S, 1);
+		pass(5 * S, 0);
+	}
 	pass(S, BLX__RECONCILE_REMOTE);
-	pass(11 * S, 1);
+	pass(2 * S, 1);
 	cr_assert(is_owned());
 	cr_assert_eq(unrenewed_ns(), 63 * S);
 	pass(2 * S, 1);
@@ -623,15 +591,15 @@ Test(contact, a_renewal_in_the_gap_begins_the_fence_again)
 {
 	pass(40 * S, 1);
 	pass(S, 0);
-	world.kept_ns = world.mono_ns;
+	world.kept_ns = leader_ns(NULL);
 	pass(S, 0);
-	pass(62 * S, 1);
+	pass(63 * S, 1);
 	cr_assert(is_owned());
 	pass(2 * S, 1);
 	cr_assert_not(is_owned());
 }
 
-Test(contact, another_term_begins_the_fence_again)
+Test(contact, without_a_checkpoint_another_term_begins_the_fence_again)
 {
 	pass(40 * S, 1);
 	pass(S, 0);
@@ -641,12 +609,12 @@ Test(contact, another_term_begins_the_fence_again)
 	cr_assert_not(is_owned());
 }
 
-Test(contact, the_gap_is_not_held_against_a_host_that_has_not_failed)
+Test(contact, the_gap_is_not_held_against_a_host)
 {
 	pass(S, 1);
 	pass(100 * S, 0);
 	pass(4 * S, 1);
-	cr_assert_eq(unrenewed_ns(), 4 * S - 100 * MS);
+	cr_assert_eq(unrenewed_ns(), 5 * S);
 	cr_assert_eq(facts_of(":nodes\0n", 8).status, BLX_HOST_ACTIVE);
 	cr_assert(is_owned());
 }

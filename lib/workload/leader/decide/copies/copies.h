@@ -155,8 +155,8 @@ struct blx__copies {
 static inline bool blx__copy_is_older(
 	const struct blx__copies *copies, const struct blx__copy *copy, int64_t ms)
 {
-	return blx__scene_waited_ns(copies->scene, BLX__WAIT_COPY, copy->service) >=
-	       ms * BLX__NS_PER_MS;
+	return blx__waits_is_over(copies->scene->waits, BLX__WAIT_COPY, copy->service->name,
+		copy->service->revision, ms * BLX__NS_PER_MS);
 }
 
 static inline bool blx__copy_is_active(const struct blx__copy *copy)

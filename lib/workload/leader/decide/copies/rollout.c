@@ -390,6 +390,12 @@ static bool has_download_just_failed(const struct blx__copies *copies)
 	       !copies->entry->is_waiting;
 }
 
+static bool has_stalled_for(const struct blx__copies *copies, int64_t ms)
+{
+	return blx__waits_is_over(copies->scene->waits, BLX__WAIT_ROLLOUT, copies->name,
+		copies->rollout_cause, ms * BLX__NS_PER_MS);
+}
+
 /* The deadline counts from the last copy that became healthy, or from a failed download. It does
  * not count while the rollout waits for an operator or for old copies, which says nothing about the
  * new version. */
@@ -400,7 +406,6 @@ static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX]
 	bool lacks_node = (copies->waits_for == BLX__WAITS_FOR_CAPACITY ||
 				  copies->waits_for == BLX__WAITS_FOR_PROGRAM) &&
 			  (copies->is_blocked || copies->outdated == 0);
-	int64_t waited_ms;
 
 	if (copies->updated == copies->proven && !lacks_node && !copies->is_held) {
 		blx__waits_end(waits, BLX__WAIT_ROLLOUT, copies->name);
@@ -410,17 +415,16 @@ static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX]
 		(void)blx__waits_begin(waits, BLX__WAIT_ROLLOUT, copies->name, cause, 0);
 	}
 	blx__waits_note_progress(waits, BLX__WAIT_ROLLOUT, copies->name, cause, copies->proven);
-	waited_ms =
-		blx__waits_elapsed(waits, BLX__WAIT_ROLLOUT, copies->name, cause) / BLX__NS_PER_MS;
-	if ((waited_ms >= INPUTS_DEADLINE_MS && copies->is_blocked &&
-		    blx__rollout_is_on_trial(copies) && blx__rollout_lacks_inputs(copies, NULL)) ||
-		(waited_ms >= PROGRAM_DEADLINE_MS && is_stuck(copies) &&
+	if ((copies->is_blocked && blx__rollout_is_on_trial(copies) &&
+		    has_stalled_for(copies, INPUTS_DEADLINE_MS) &&
+		    blx__rollout_lacks_inputs(copies, NULL)) ||
+		(has_stalled_for(copies, PROGRAM_DEADLINE_MS) && is_stuck(copies) &&
 			(copies->lacks_program || blx__rollout_is_refused(copies)))) {
 		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s", copies->why.text);
 		return true;
 	}
-	if (waited_ms < copies->record.update.deadline ||
-		(copies->awaits_host && waited_ms < PREFLIGHT_DEADLINE_MS)) {
+	if (!has_stalled_for(copies, copies->record.update.deadline) ||
+		(copies->awaits_host && !has_stalled_for(copies, PREFLIGHT_DEADLINE_MS))) {
 		return false;
 	}
 	explain_overdue(copies, ret_why);

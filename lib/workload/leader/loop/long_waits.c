@@ -1,0 +1,250 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/leader/loop/long_waits.h"
+
+#include "cluster/group/checkpoints.h"
+#include "cluster/group/group.h"
+#include "cluster/group/silences.h"
+#include "store/record/cluster/checkpoint_record.h"
+#include "workload/leader/loop/reconcile.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static int64_t patience_ns_of(const struct blx__long_waits *long_waits)
+{
+	return BLX__CHECKPOINTS_PATIENCE_TIMEOUTS *
+	       (int64_t)blx__group_timeout_ns(long_waits->group);
+}
+
+/* ---- hosts ----------------------------------------------------------------------- */
+
+/* Returns the longest silence that anything waits for. node NULL: after a recovery. */
+static int64_t length_ns_of(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	int64_t stop_ms = BLX__STOP_TIMEOUT_MS;
+	int64_t fence_ns;
+
+	for (size_t i = 0; i < scene->services_count; i++) {
+		const struct blx__scene_service *service = scene->services[i];
+
+		if (!service->shared && service->stop_agreed > stop_ms &&
+			(node == NULL || strcmp(service->seen_node, node->name) == 0)) {
+			stop_ms = service->stop_agreed;
+		}
+	}
+	fence_ns = blx__fence_ns(
+		node != NULL ? node->lease_ms : BLX__LEASE_MAX_MS, stop_ms, scene->margin_ns);
+	return fence_ns > scene->limits.failed_ns ? fence_ns : scene->limits.failed_ns;
+}
+
+static void record_silence(struct blx__long_waits *long_waits, const struct blx__scene_node *node)
+{
+	struct blx__reconcile *reconcile = long_waits->reconcile;
+	const char *name = node != NULL ? node->name : BLX__RECONCILE_FORMER_HOSTS;
+
+	if (blx__checkpoints_get(long_waits->group, BLX__CHECKPOINT_HOST, name).length_ns == 0) {
+		blx__checkpoints_record(long_waits->group, BLX__CHECKPOINT_HOST, name,
+			(struct blx__checkpoint){
+				.since_ns = blx__reconcile_unrenewed_since(reconcile, name),
+				.length_ns = (uint64_t)length_ns_of(&reconcile->scene, node)});
+	}
+}
+
+/* The next renewal needs a write. So the host must have missed a renewal, or its member be silent.
+ */
+static bool is_overdue(struct blx__long_waits *long_waits, const struct blx__scene_node *node)
+{
+	int64_t awaited_ns = blx__reconcile_awaited_ns(long_waits->reconcile, node);
+	int64_t patience_ns = patience_ns_of(long_waits);
+
+	return awaited_ns >= node->lease_ms * BLX__NS_PER_MS / 2 ||
+	       (awaited_ns >= patience_ns &&
+		       blx__silence_ns(long_waits->group, (uint64_t)node->facts.member) >=
+			       (uint64_t)patience_ns);
+}
+
+static bool is_awaited(const char *name, struct blx__checkpoint *checkpoint, void *data)
+{
+	struct blx__scene *scene = data;
+
+	(void)checkpoint;
+	return strcmp(name, BLX__RECONCILE_FORMER_HOSTS) == 0
+		       ? scene->recovered
+		       : blx__scene_node_of(scene, name) != NULL;
+}
+
+static void record_hosts(struct blx__long_waits *long_waits)
+{
+	struct blx__scene *scene = &long_waits->reconcile->scene;
+
+	blx__checkpoints_retain(long_waits->group, BLX__CHECKPOINT_HOST, is_awaited, scene);
+	if (scene->recovered) {
+		record_silence(long_waits, NULL);
+	}
+	for (size_t i = 0; i < scene->nodes_count; i++) {
+		const struct blx__scene_node *node = scene->nodes[i];
+
+		if (node->claimed && node->lease_ms > 0 && is_overdue(long_waits, node)) {
+			record_silence(long_waits, node);
+		}
+	}
+}
+
+/* ---- the table of waits ---------------------------------------------------------- */
+
+/* The waits of copies may fill a record, and must leave space for the others. */
+static enum blx__checkpoint_kind checkpoint_kind_of(enum blx__wait_kind kind)
+{
+	return kind == BLX__WAIT_COPY ? BLX__CHECKPOINT_COPY : BLX__CHECKPOINT_DECISION;
+}
+
+/* A key is the kind, the cause, the progress and the name. So no change of a wait leaves its
+ * checkpoint in force. */
+static void key_encode(const struct blx__leader_wait *wait, char ret_key[BLX__CHECKPOINT_KEY_SIZE])
+{
+	(void)snprintf(ret_key, BLX__CHECKPOINT_KEY_SIZE, "%s %" PRIu64 " %" PRIu64 " %s",
+		blx__wait_kind_word(wait->kind), wait->cause, wait->progress, wait->name);
+}
+
+static bool key_decode(const char *key, struct blx__leader_wait *ret_wait)
+{
+	size_t len = strcspn(key, " ");
+	char *rest;
+
+	*ret_wait = (struct blx__leader_wait){.kind = BLX__WAIT_KINDS};
+	for (enum blx__wait_kind kind = 0; kind < BLX__WAIT_KINDS; kind++) {
+		const char *word = blx__wait_kind_word(kind);
+
+		if (word != NULL && strlen(word) == len && memcmp(word, key, len) == 0) {
+			ret_wait->kind = kind;
+		}
+	}
+	ret_wait->cause = strtoull(key + len, &rest, 10);
+	ret_wait->progress = strtoull(rest, &rest, 10);
+	if (ret_wait->kind == BLX__WAIT_KINDS || rest[0] != ' ' ||
+		strlen(rest + 1) >= sizeof ret_wait->name) {
+		return false;
+	}
+	memcpy(ret_wait->name, rest + 1, strlen(rest));
+	return true;
+}
+
+/* The table may have the wait already: from a pass of this term, or, if its cause is a revision,
+ * because this member has led before. */
+static bool is_superseded(
+	const struct blx__leader_wait *recorded, const struct blx__leader_wait *wait)
+{
+	if (wait->cause != recorded->cause) {
+		return !blx__wait_kind_has_revision(wait->kind) || wait->cause > recorded->cause;
+	}
+	return wait->progress > recorded->progress || wait->since_ns <= recorded->since_ns;
+}
+
+static bool resume_one(const char *key, struct blx__checkpoint *checkpoint, void *data)
+{
+	struct blx__waits *waits = data;
+	int64_t elapsed_ns = waits->now_ns - (int64_t)checkpoint->since_ns;
+	struct blx__leader_wait recorded;
+	struct blx__leader_wait *wait;
+
+	if (!key_decode(key, &recorded)) {
+		return false;
+	}
+	recorded.since_ns = (int64_t)checkpoint->since_ns;
+	wait = blx__waits_find(waits, recorded.kind, recorded.name);
+	if (wait != NULL && is_superseded(&recorded, wait)) {
+		return true;
+	}
+	wait = blx__waits_begin(waits, recorded.kind, recorded.name, recorded.cause,
+		elapsed_ns > 0 ? elapsed_ns : 0);
+	if (wait != NULL) {
+		wait->progress = recorded.progress;
+	}
+	return true;
+}
+
+void blx__long_waits_resume(struct blx__long_waits *long_waits)
+{
+	struct blx__waits *waits = &long_waits->reconcile->waits;
+	uint64_t loads = blx__checkpoints_loads(long_waits->group);
+
+	if (loads != 0 && loads != long_waits->loads) {
+		long_waits->loads = loads;
+		blx__checkpoints_retain(
+			long_waits->group, BLX__CHECKPOINT_DECISION, resume_one, waits);
+		blx__checkpoints_retain(long_waits->group, BLX__CHECKPOINT_COPY, resume_one, waits);
+	}
+}
+
+/* A wait that is over keeps its checkpoint, or the next leader would begin it again. */
+static bool goes_on(const char *key, struct blx__checkpoint *checkpoint, void *data)
+{
+	const struct blx__reconcile *reconcile = data;
+	const struct blx__leader_wait *wait;
+	struct blx__leader_wait recorded;
+
+	wait = key_decode(key, &recorded)
+		       ? blx__waits_find(&reconcile->waits, recorded.kind, recorded.name)
+		       : NULL;
+	return wait != NULL && wait->cause == recorded.cause &&
+	       wait->progress == recorded.progress &&
+	       wait->since_ns <= (int64_t)checkpoint->since_ns &&
+	       !blx__wait_has_lost_record(wait, &reconcile->scene);
+}
+
+static void record_wait(struct blx__long_waits *long_waits, const struct blx__leader_wait *wait)
+{
+	struct blx__reconcile *reconcile = long_waits->reconcile;
+	char key[BLX__CHECKPOINT_KEY_SIZE];
+
+	if (blx__wait_kind_word(wait->kind) == NULL ||
+		wait->length_ns <= patience_ns_of(long_waits) ||
+		blx__wait_has_lost_record(wait, &reconcile->scene)) {
+		return;
+	}
+	if (reconcile->waits.now_ns - wait->since_ns <
+		(int64_t)blx__group_timeout_ns(long_waits->group)) {
+		long_waits->has_young = true;
+		return;
+	}
+	key_encode(wait, key);
+	blx__checkpoints_record(long_waits->group, checkpoint_kind_of(wait->kind), key,
+		(struct blx__checkpoint){.since_ns = (uint64_t)wait->since_ns,
+			.length_ns = (uint64_t)wait->length_ns});
+}
+
+/* It visits all waits, so it runs only after a change, and at most twice in an election timeout. */
+static void record_table(struct blx__long_waits *long_waits)
+{
+	struct blx__reconcile *reconcile = long_waits->reconcile;
+	const struct blx__waits *waits = &reconcile->waits;
+	const struct blx__leader_wait *wait = NULL;
+	size_t bucket = 0;
+
+	if ((!long_waits->has_young && long_waits->changes == waits->changes &&
+		    long_waits->revision == reconcile->scene.revision) ||
+		waits->now_ns - long_waits->compared_ns <
+			(int64_t)blx__group_timeout_ns(long_waits->group) / 2) {
+		return;
+	}
+	long_waits->compared_ns = waits->now_ns;
+	long_waits->revision = reconcile->scene.revision;
+	long_waits->changes = waits->changes;
+	long_waits->has_young = false;
+	blx__checkpoints_retain(long_waits->group, BLX__CHECKPOINT_DECISION, goes_on, reconcile);
+	blx__checkpoints_retain(long_waits->group, BLX__CHECKPOINT_COPY, goes_on, reconcile);
+	while ((wait = blx__waits_next(waits, wait, &bucket)) != NULL) {
+		record_wait(long_waits, wait);
+	}
+}
+
+void blx__long_waits_record(struct blx__long_waits *long_waits)
+{
+	if (long_waits->loads != 0 &&
+		long_waits->loads == blx__checkpoints_loads(long_waits->group)) {
+		record_hosts(long_waits);
+		record_table(long_waits);
+	}
+}
