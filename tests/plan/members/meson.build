@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # Stories of whole members, for what the fleet leaves out: renewals, node records and shutdowns.
-plan_members = executable('plan-members', files('host.c', 'story.c', '../period.c'),
+plan_members = executable('plan-members', files('host.c', 'plant.c', 'story.c', 'waits.c', '../period.c'),
   link_whole: [lib_testing], kwargs: member_args,
   link_args: testing_link_args +
     ['-Wl,--wrap=blx__service_add,--wrap=blx__suspended_ns,--wrap=blx__io_on_frame',
-      '-Wl,--wrap=blx__format'])
+      '-Wl,--wrap=blx__checkpoints_tick,--wrap=blx__checkpoints_end,--wrap=blx__checkpoints_clear',
+      '-Wl,--wrap=blx__checkpoints_decode_era,--wrap=blx__leader_time_tick,--wrap=blx__leases_hasten',
+      '-Wl,--wrap=blx__long_waits_resume', '-Wl,--wrap=blx__format'])
 foreach name : ['clone', 'clone-in-shutdown', 'clone-of-shutdown', 'clone-sharded', 'clone-version-5',
     'crash-reboot', 'eviction-ends', 'hidden-boot-id', 'lagging-host', 'lagging-leader', 'reboot', 'reboot-of-all', 'rise-to-boots',
     'shorter-lease-lapse', 'shorter-lease-restart', 'shutdown-after-start', 'stop-of-member',
@@ -14,4 +16,26 @@ foreach name : ['clone', 'clone-in-shutdown', 'clone-of-shutdown', 'clone-sharde
     'lagging-preferred-leader', 'suspended-first-heartbeat',
     raft_is_015 ? 'unstored-report' : 'stalled-disk']
   test('plan-members-' + name, plan_members, args: [files(name + '.story')], suite: 'unit')
+endforeach
+# The leader's waits. Each story must fail with each of its planted faults (plant.c).
+foreach name, faults : {
+    'elections': ['no-checkpoint'],
+    'idle': ['endless'],
+    'lease': ['no-checkpoint', 'no-haste'],
+    'long-lease': ['leader-only'],
+    'outage': ['no-pause'],
+    'pauses': [],
+    'promotion': ['old-era'],
+    'quota': [],
+    'renewed-host': ['old-checkpoint'],
+    'renewed-lease': ['old-checkpoint'],
+    'restarts': ['no-refresh'],
+    'rollout': ['no-resume'],
+    'version-6': []}
+  story = files('waits-' + name + '.story')
+  test('plan-members-waits-' + name, plan_members, args: story, suite: 'unit')
+  foreach fault : faults
+    test('plan-members-waits-@0@-finds-@1@'.format(name, fault), plan_members, args: [story, fault],
+      should_fail: true, suite: 'unit')
+  endforeach
 endforeach

@@ -12,8 +12,10 @@
 #include "cluster/member/module.h"
 #include "host.h"
 #include "ops/base/verdicts.h"
+#include "plant.h"
 #include "sim/testing/cluster.h"
 #include "support/script.h"
+#include "waits.h"
 
 #include <blixard/blixard.h>
 #include <stdio.h>
@@ -71,6 +73,7 @@ static unsigned count_processes(void)
 
 static void step(void)
 {
+	waits_step();
 	must(blx_testcluster_sleep(story.cluster, STEP_MS, &story.error));
 	blx__cluster_enter(story.cluster);
 	for (unsigned i = 0; i < HOSTS; i++) {
@@ -245,15 +248,16 @@ static void check(char **words, size_t count)
 {
 	struct period period = period_cut(words, count);
 	char *args[SCRIPT_WORDS_SIZE];
+	waits_fact is_so = waits_find_fact(words, args);
 
-	for (size_t i = 0; i < sizeof facts / sizeof facts[0]; i++) {
-		if (script_matches(facts[i].pattern, words, args)) {
-			await(facts[i].is_so, args, period);
-			story.checks++;
-			return;
-		}
+	for (size_t i = 0; is_so == NULL && i < sizeof facts / sizeof facts[0]; i++) {
+		is_so = script_matches(facts[i].pattern, words, args) ? facts[i].is_so : NULL;
 	}
-	script_fail("there is no such fact");
+	if (is_so == NULL) {
+		script_fail("there is no such fact");
+	}
+	await(is_so, args, period);
+	story.checks++;
 }
 
 /* ---- given and when ------------------------------------------------------------- */
@@ -499,6 +503,7 @@ static void create_cluster(void)
 	story.error = (blx_error)BLX_ERROR_INIT;
 	must(blx_testcluster_create(&opts, &story.cluster, &story.error));
 	must(blx_testcluster_client(story.cluster, 1, NULL, &story.client, &story.error));
+	waits_init(story.cluster, story.client);
 }
 
 static void run_line(char **words, size_t count)
@@ -522,15 +527,15 @@ static void run_line(char **words, size_t count)
 	}
 	if (strcmp(words[0], "then") == 0 && count > 1) {
 		check(words + 1, count - 1);
-	} else {
+	} else if (!waits_perform(words)) {
 		script_dispatch(phrases, words);
 	}
 }
 
 int main(int argc, char **argv)
 {
-	if (argc != 2) {
-		fprintf(stderr, "usage: %s FILE.story\n", argv[0]);
+	if (argc < 2 || argc > 3 || (argc == 3 && !plant(argv[2]))) {
+		fprintf(stderr, "usage: %s FILE.story [PLANTED-FAULT]\n", argv[0]);
 		return 2;
 	}
 	script_run(argv[1], run_line);
