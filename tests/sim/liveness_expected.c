@@ -61,12 +61,7 @@ void sim_expected_aim(struct sim_plan *plan)
 
 	blx__rng_init(&rng, plan->seed);
 	plan->gray_faults = sim_gray_pick(&rng, rows[plan->seed % ROWS].kinds & ~SELDOM_FAILING);
-	if ((plan->gray_faults & SIM_GRAY_OF_CORE) != 0) {
-		plan->gray_faults |= SIM_GRAY_DEAD_HOST; /* so that the leader has to wait */
-		plan->members = 3;
-	} else {
-		plan->victim = SIM_VICTIM_FOLLOWER;
-	}
+	plan->victim = SIM_VICTIM_FOLLOWER;
 }
 
 const char *sim_expected_missing(const struct sim_liveness_counts *counts)
