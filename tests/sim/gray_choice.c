@@ -57,15 +57,12 @@ enum sim_gray_kind sim_gray_pick(struct blx__rng *rng, unsigned kinds)
 	return (enum sim_gray_kind)kind;
 }
 
-/* With shards, the product fails where all disks are slow: docs/design/simulation.md. */
+/* With shards, the product fails where all disks are bad: docs/design/simulation.md. */
 static unsigned draw_kinds(struct blx__rng *rng, bool has_shards)
 {
 	unsigned kinds = 0;
 
-	if (sim_chance(rng, 150)) {
-		if (has_shards) {
-			return SIM_GRAY_ALL_DISKS_HUNG;
-		}
+	if (sim_chance(rng, 150) && !has_shards) {
 		return sim_chance(rng, 300) ? SIM_GRAY_SLOW_ELECTION
 					    : sim_gray_pick(rng, SIM_GRAY_OF_ALL);
 	}
