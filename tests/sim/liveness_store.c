@@ -24,10 +24,11 @@
 
 typedef unsigned long long ull;
 
-/* A write may meet an election, and then waits for two syncs of the leader and of a follower. */
+/* A write may meet an election, and then waits for the entry before its own. Each of the two may
+ * queue behind other work of a disk, at the leader and at a follower. */
 static uint64_t useful_ns(const struct sim_liveness *liveness)
 {
-	return SIM_S + 2 * sim_liveness_election_ns(liveness) + 4 * liveness->gray.core_sync_ns;
+	return SIM_S + 2 * sim_liveness_election_ns(liveness) + 8 * liveness->gray.core_sync_ns;
 }
 
 /* ---- the writes ----------------------------------------------------------------- */
