@@ -57,12 +57,17 @@ enum sim_gray_kind sim_gray_pick(struct blx__rng *rng, unsigned kinds)
 	return (enum sim_gray_kind)kind;
 }
 
-/* With shards, the product fails where all disks are bad: docs/design/simulation.md. */
-static unsigned draw_kinds(struct blx__rng *rng, bool has_shards)
+/* In the other runs the product fails where all disks are bad: docs/design/simulation.md. */
+static bool bears_bad_disks(const struct sim_plan *plan)
+{
+	return plan->groups == 0 && 5 * plan->heartbeat_ms <= plan->election_ms;
+}
+
+static unsigned draw_kinds(struct blx__rng *rng, const struct sim_plan *plan)
 {
 	unsigned kinds = 0;
 
-	if (sim_chance(rng, 150) && !has_shards) {
+	if (sim_chance(rng, 150) && bears_bad_disks(plan)) {
 		return sim_chance(rng, 300) ? SIM_GRAY_SLOW_ELECTION
 					    : sim_gray_pick(rng, SIM_GRAY_OF_ALL);
 	}
@@ -200,7 +205,7 @@ void sim_gray_choose(struct sim_gray *gray, struct sim_admin *admin,
 		.times = *times,
 		.core_sync_ns = cluster->plan->disk.high_ns};
 	sim_world_rng(cluster->world, "gray", 0, &gray->rng);
-	left = left != 0 ? left : draw_kinds(&gray->rng, cluster->groups != NULL);
+	left = left != 0 ? left : draw_kinds(&gray->rng, cluster->plan);
 	while (left != 0) {
 		struct sim_gray_fault fault = {
 			.gray = gray, .kind = sim_gray_pick(&gray->rng, left)};

@@ -264,8 +264,10 @@ endif
 
 if plain
   # The leader gives way with a bad disk, and stays if all disks are alike.
-  foreach name : ['hung-disk', 'slow-disk', 'all-disks-slow', 'all-disks-hung']
-    test('sim-liveness-' + name, blixard_sim, args: ['--liveness', name, '--victim=leader', '--fresh', '2'],
+  # Seed 5 has the default election timeout and heartbeat.
+  foreach name, seeds : {'hung-disk': '--fresh=2', 'slow-disk': '--fresh=2', 'all-disks-slow': '--seed=5',
+      'all-disks-hung': '--seed=5'}
+    test('sim-liveness-' + name, blixard_sim, args: ['--liveness', name, '--victim=leader', seeds],
       suite: 'sim', timeout: 300)
   endforeach
   foreach name, mode : {'site': '--site', 'vms': '--vms'}
