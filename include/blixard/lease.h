@@ -7,15 +7,15 @@
  * transaction. Each lease is visible at /:leases/<id in 16 hexadecimal digits>.
  *
  * Only the leader counts the time, on its monotonic clock, and only while it is in contact
- * with a majority. Time during which its process was stopped does not count. A new leader
- * gives every lease its full time to live again, less its checkpoint: if a lease of more than
- * 10 s is not renewed, the leader writes the time spent into the field "checkpoint" of its
- * record, after each 2/5 of the time to live or five minutes. The next renewal removes it.
+ * with a majority. Time during which its process was stopped does not count. If a lease is not
+ * renewed for 2/5 of its time to live, the leader writes a checkpoint below /:waits, from which
+ * later leaders continue. The next renewal removes it. Without a checkpoint, a new leader gives
+ * the lease its full time to live again.
  *
  * A lease therefore never expires early. When a grant or a renewal returns BLX_OK, the
  * lease lives for its full time to live from the moment the holder sent the request,
  * measured on the holder's clock. This holds as long as neither clock runs more than
- * BLX_LEASE_DRIFT_PERCENT faster than the other. After an election a lease expires late.
+ * BLX_LEASE_DRIFT_PERCENT faster than the other. After an election a lease may expire late.
  */
 #ifndef BLIXARD_LEASE_H
 #define BLIXARD_LEASE_H
