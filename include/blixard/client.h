@@ -100,7 +100,8 @@ BLX_API void blx_client_opts_init(blx_client_opts *opts);
  * - NULL: all members that the credentials name.
  *
  * The handle uses the first member that answers. After a lost connection it tries the next
- * address, and after the last the first. All members must be of one cluster. The
+ * address, and after the last the first. Within about 4 s it also leaves a member that is silent,
+ * has no leader or lags, if another one works. All members must be of one cluster. The
  * handle retries a write under the same key, so the write is applied once. A local read may be
  * older than one before, if another member answers it; BLX_READ_OWN_WRITES still holds. Close
  * the handle with blx_client_free().

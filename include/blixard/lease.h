@@ -186,8 +186,11 @@ typedef struct blx_lock blx_lock;
 
 /* Waits for the lock and holds it until blx_lock_free(). The value of the lock is opts->holder.
  * name must not contain "/". opts may be NULL. BLX_ETIMEOUT: another holder has the lock; the
- * message names it. BLX_ENOENT: the lease ended while waiting. BLX_ECANCELED: opts->stop_fd is
- * readable. With opts->on_change, the call does not wait. */
+ * message names it. BLX_ENOENT: the lease was revoked while waiting. BLX_ECANCELED: opts->stop_fd
+ * is readable. With opts->on_change, the call does not wait.
+ *
+ * The wait outlasts an outage of the cluster, with a new lease if necessary. With BLX_FOREVER it
+ * may also begin during one. Otherwise it then fails as blx_lease_grant() does. */
 BLX_API int blx_lock_acquire(blx_client *client, const char *name, const blx_lease_opts *opts,
 	blx_lock **ret_lock, blx_error *error);
 

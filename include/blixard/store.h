@@ -67,7 +67,8 @@ typedef struct blx_read_info {
 	size_t size;
 	uint64_t revision; /* of the store at the time of the read */
 	uint64_t age_ms;   /* ms since this replica last had all that a leader called committed;
-			    * 0 on the leader; UINT64_MAX: not since the member started */
+			    * 0 on the leader; UINT64_MAX: not since the member started. It also
+			    * grows while the cluster cannot commit */
 } blx_read_info;
 
 #define BLX_READ_INFO_INIT                                                                         \
