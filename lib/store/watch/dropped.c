@@ -9,10 +9,10 @@
 #define FNV_BASIS      UINT32_C(2166136261)
 #define FNV_PRIME      UINT32_C(16777619)
 
-/* Finds the buckets of the key's first component, of its first two, and so on. Returns their
- * number. A key below a directory has the buckets of that directory first. */
-static inline unsigned buckets_of(
-	const uint8_t *key, size_t key_len, unsigned ret_buckets[BLX__DROPPED_DEPTHS])
+/* Finds the hashes of the key's first component, of its first two, and so on. Returns their
+ * number. A key below a directory has the hashes of that directory first. */
+static inline unsigned hashes_of(
+	const uint8_t *key, size_t key_len, uint32_t ret_hashes[BLX__DROPPED_DEPTHS])
 {
 	size_t len = key_len < HASHED_LEN_MAX ? key_len : HASHED_LEN_MAX;
 	uint32_t hash = FNV_BASIS;
@@ -20,7 +20,7 @@ static inline unsigned buckets_of(
 
 	for (size_t i = 0; i < len; i++) {
 		if (key[i] == BLX__KEY_SEPARATOR) {
-			ret_buckets[count++] = (hash ^ hash >> 16) % BLX__DROPPED_BUCKETS;
+			ret_hashes[count++] = hash ^ hash >> 16;
 			if (count == BLX__DROPPED_DEPTHS) {
 				return count;
 			}
@@ -28,7 +28,7 @@ static inline unsigned buckets_of(
 		hash = (hash ^ key[i]) * FNV_PRIME;
 	}
 	if (key_len > 0 && key_len < HASHED_LEN_MAX) {
-		ret_buckets[count++] = (hash ^ hash >> 16) % BLX__DROPPED_BUCKETS;
+		ret_hashes[count++] = hash ^ hash >> 16;
 	}
 	return count;
 }
@@ -46,8 +46,8 @@ void blx__dropped_add_unknown(struct blx__dropped *dropped, uint64_t revision)
 void blx__dropped_add(
 	struct blx__dropped *dropped, uint64_t revision, const uint8_t *key, size_t key_len)
 {
-	unsigned buckets[BLX__DROPPED_DEPTHS];
-	unsigned count = buckets_of(key, key_len, buckets);
+	uint32_t hashes[BLX__DROPPED_DEPTHS];
+	unsigned count = hashes_of(key, key_len, hashes);
 
 	if (dropped->tables == NULL) {
 		dropped->tables = blx__calloc(BLX__DROPPED_DEPTHS, sizeof *dropped->tables);
@@ -57,14 +57,21 @@ void blx__dropped_add(
 		return;
 	}
 	for (unsigned depth = 0; depth < count; depth++) {
-		dropped->tables[depth][buckets[depth]] = revision;
+		struct blx__dropped_bucket *bucket =
+			&dropped->tables[depth][hashes[depth] % BLX__DROPPED_BUCKETS];
+
+		if (bucket->hash != hashes[depth]) {
+			bucket->hash = hashes[depth];
+			bucket->others = bucket->revision;
+		}
+		bucket->revision = revision;
 	}
 }
 
 bool blx__dropped_may_match(
 	const struct blx__dropped *dropped, const struct blx__pattern *pattern, uint64_t revision)
 {
-	unsigned buckets[BLX__DROPPED_DEPTHS];
+	uint32_t hashes[BLX__DROPPED_DEPTHS];
 	unsigned count;
 	size_t len;
 
@@ -75,9 +82,13 @@ bool blx__dropped_may_match(
 		return false;
 	}
 	(void)blx__pattern_dir(pattern, &len);
-	count = buckets_of(pattern->key, len, buckets);
+	count = hashes_of(pattern->key, len, hashes);
 	for (unsigned depth = 0; depth < count; depth++) {
-		if (dropped->tables[depth][buckets[depth]] < revision) {
+		const struct blx__dropped_bucket *bucket =
+			&dropped->tables[depth][hashes[depth] % BLX__DROPPED_BUCKETS];
+
+		if ((bucket->hash == hashes[depth] ? bucket->revision : bucket->others) <
+			revision) {
 			return false;
 		}
 	}

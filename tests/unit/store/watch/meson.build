@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['denials', 'groups', 'history', 'index', 'leases', 'shape', 'stream', 'views']
+foreach name : ['denials', 'dropped', 'groups', 'history', 'index', 'leases', 'shape', 'stream', 'views']
   test('unit-watch-' + name,
     executable('test-watch-' + name, files('test_' + name + '.c'), link_whole: fixtures['feed'],
       link_with: [lib_watch, lib_machine, lib_record, lib_store, lib_base, lib_test_support],
