@@ -433,6 +433,7 @@ static void batch_start(struct blx__wal *wal)
 	if (!blx__wal_place(wal, first->size + spare_of(wal, first), &change)) {
 		return;
 	}
+	wal->is_starved = false;
 	blx__wal_batch_init(&wal->batch);
 	batch_fill(wal, change);
 	need = blx__wal_writer_need(&wal->writer, wal->batch.size, change);
@@ -517,6 +518,7 @@ void blx__wal_advance(struct blx__wal *wal)
 {
 	batch_start(wal);
 	keep_start(wal);
+	wal->is_starved = wal->is_starved || waits_for_space(wal);
 	if (wal->is_draining && waits_for_space(wal)) {
 		stop(wal, BLX_ENOSPC, &wal->full_error);
 		wal->fatal_due = false;
@@ -662,6 +664,11 @@ int blx__wal_state_take(struct blx__wal *wal, unsigned group, struct blx__wal_st
 const struct blx__histogram *blx__wal_syncs(const struct blx__wal *wal)
 {
 	return &wal->syncs;
+}
+
+bool blx__wal_is_starved(const struct blx__wal *wal)
+{
+	return wal->is_starved;
 }
 
 uint64_t blx__wal_last_sync_ns(const struct blx__wal *wal)

@@ -248,6 +248,8 @@ void blx__wal_stats_get(const struct blx__wal *wal, struct blx__wal_stats *ret_s
 const struct blx__histogram *blx__wal_syncs(const struct blx__wal *wal);
 /* Returns how long the write under way has taken so far; 0: there is none. */
 uint64_t blx__wal_waiting_ns(const struct blx__wal *wal);
+/* Returns whether requests wait because the disk has no space for them. */
+bool blx__wal_is_starved(const struct blx__wal *wal);
 /* Returns how long the last write took, with its sync. */
 uint64_t blx__wal_last_sync_ns(const struct blx__wal *wal);
 /* Measures that again by a write without content, unless the disk has other work. */

@@ -69,6 +69,7 @@ struct blx__wal {
 	size_t too_large;                /* size of the segment that could not be made */
 	bool full;                       /* blocked, and there is no next segment */
 	bool full_told;
+	bool is_starved; /* the first request has waited for space, and is not written yet */
 	blx_error full_error;
 	struct blx__timer space_timer;
 	bool space_armed;

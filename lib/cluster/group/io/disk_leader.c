@@ -102,19 +102,22 @@ bool blx__disk_majority_is_full(struct blx__group *group, char *names, size_t si
 	return len > 0 && !blx__members_majority(members, has_space, group);
 }
 
-static bool is_connected(const struct blx__member *member, void *data)
+/* A vote would wait behind the entries for which a backlogged disk has no space. */
+static bool can_vote(const struct blx__member *member, void *data)
 {
 	const struct blx__group *group = data;
+	struct blx__speed_report disk = blx__disk_speed_of(group, member->id);
 
 	return member->id != group->info.identity->id &&
-	       blx__peers_connected(group->info.peers, member->id);
+	       blx__peers_connected(group->info.peers, member->id) && !disk.is_hung &&
+	       !disk.is_backlogged;
 }
 
 /* A member that has more of the log than the others does not vote for them. The others must
  * therefore be a majority without it. */
 static bool others_may_lead(const struct blx__disk *disk)
 {
-	return blx__members_majority(blx__group_members(disk->group), is_connected, disk->group);
+	return blx__members_majority(blx__group_members(disk->group), can_vote, disk->group);
 }
 
 /* Stays mute until the next leader commits. With its longer log this member would win a slow

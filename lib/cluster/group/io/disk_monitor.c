@@ -109,8 +109,9 @@ void blx__disk_monitor_poll(struct blx__group *group)
 {
 	struct blx__disk_monitor *monitor = monitor_of(group);
 	struct blx__speed_report *report = &monitor->own.report;
-	bool is_backlogged = monitor->guards.unstored_bytes >=
-			     (report->is_backlogged ? BACKLOG_LOW : BACKLOG_HIGH);
+	size_t limit = report->is_backlogged ? BACKLOG_LOW : BACKLOG_HIGH;
+	bool is_backlogged =
+		monitor->guards.unstored_bytes >= limit || blx__wal_is_starved(group->info.wal);
 
 	if (is_backlogged != report->is_backlogged && !blx__group_is_ending(group)) {
 		report->is_backlogged = is_backlogged;
