@@ -139,16 +139,18 @@ static struct raft_message heartbeat_of(const struct raft_message *message)
 	return heartbeat;
 }
 
-/* libraft answers entries only after it has written them, and a leader sends no heartbeats between
- * entries. So it would take a follower with a slow disk for silent, and step down if a majority is.
- */
-static bool is_answer_overdue(const struct blx__io *io, uint64_t last_before)
+/* libraft answers entries only after it has written them, and the leader's next heartbeat may come
+ * two intervals after them. If that would be late, a leader could take a follower with a slow disk
+ * for silent, and step down. */
+static bool is_answer_overdue(const struct blx__io *io)
 {
 	const struct blx__group *group = io->group;
+	uint64_t heartbeat_ns = (uint64_t)group->info.opts.heartbeat_ms * BLX__NS_PER_MS;
+	uint64_t limit_ns =
+		(uint64_t)blx__raft_election_timeout_ms(group->info.raft) * BLX__NS_PER_MS;
+	uint64_t silent_ns = blx__group_now_ns(group) - io->notices.acked_ns;
 
-	return blx__raft_stored(group->info.raft) < last_before &&
-	       blx__group_now_ns(group) - io->notices.acked_ns >=
-		       (uint64_t)group->info.opts.heartbeat_ms * BLX__NS_PER_MS / 2;
+	return silent_ns > heartbeat_ns / 8 && silent_ns + 3 * heartbeat_ns > limit_ns;
 }
 
 /* libraft 0.15 applies what a request calls committed only after it has written the request's
@@ -173,7 +175,7 @@ static void deliver_entries(struct blx__io *io, struct raft_message *message, ra
 	if (io->closed || io->group->info.closing || blx__raft_last(raft) <= last) {
 		return;
 	}
-	is_overdue = is_answer_overdue(io, last);
+	is_overdue = is_answer_overdue(io);
 	if (!is_overdue && (args->leader_commit <= blx__raft_committed(raft) ||
 				   args->prev_log_index <= blx__raft_committed(raft))) {
 		return;

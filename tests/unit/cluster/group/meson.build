@@ -10,7 +10,7 @@ test('unit-group-joins',
     kwargs: member_args),
   suite: 'unit', timeout: 120)
 io_link_args = []
-foreach name : ['raft_last', 'raft_stored', 'raft_committed', 'raft_term', 'suspect',
+foreach name : ['raft_last', 'raft_committed', 'raft_term', 'suspect',
   'io_believes', 'peers_send_frame', 'peers_connected', 'guard_term_of',
   'group_version', 'wal_append']
   io_link_args += '-Wl,--wrap=blx__' + name

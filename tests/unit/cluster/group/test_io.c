@@ -16,7 +16,8 @@ static struct {
 	struct blx__env env;
 	struct blx__io *io;
 	uint64_t last;
-	uint64_t unstored; /* of the entries up to last */
+	uint64_t waited_ns;
+	bool is_writing; /* raft does not answer entries yet */
 	uint64_t committed;
 	struct raft_append_entries got[4];
 	struct raft_io_send sends[4];
@@ -30,7 +31,6 @@ static struct {
 /* ---- what io.c asks of the rest ---- */
 
 uint64_t __wrap_blx__raft_last(struct blx__raft *raft);
-uint64_t __wrap_blx__raft_stored(const struct blx__raft *raft);
 uint64_t __wrap_blx__raft_committed(const struct blx__raft *raft);
 uint64_t __wrap_blx__raft_term(const struct blx__raft *raft);
 const char *__wrap_blx__suspect(const struct raft *raft, const struct raft_message *message);
@@ -45,11 +45,6 @@ bool __wrap_blx__io_believes(struct blx__io *io, const struct raft_message *mess
 uint64_t __wrap_blx__raft_last(struct blx__raft *raft)
 {
 	return world.last;
-}
-
-uint64_t __wrap_blx__raft_stored(const struct blx__raft *raft)
-{
-	return world.last - world.unstored;
 }
 
 uint64_t __wrap_blx__raft_committed(const struct blx__raft *raft)
@@ -98,7 +93,7 @@ void __wrap_blx__wal_append(struct blx__wal *wal, struct blx__wal_req *req, unsi
 
 static uint64_t mono_ns(struct blx__env *env)
 {
-	return 1;
+	return 1 + world.waited_ns;
 }
 
 static void post(struct blx__env *env, struct blx__post *posted)
@@ -118,7 +113,10 @@ static void on_recv(struct raft_io *io, struct raft_message *message)
 	if (args->prev_log_index == world.last) {
 		world.last += args->n_entries;
 	}
-	cr_assert_eq(io->send(io, &world.sends[world.got_count++], &answer, NULL), 0);
+	if (!world.is_writing || args->n_entries == 0) {
+		cr_assert_eq(io->send(io, &world.sends[world.got_count], &answer, NULL), 0);
+	}
+	world.got_count++;
 	blx__wire_free(message);
 }
 
@@ -138,7 +136,8 @@ static void begin(void)
 	world.io->recv_cb = on_recv;
 	world.io->started = true;
 	world.last = 10;
-	world.unstored = 0;
+	world.waited_ns = 0;
+	world.is_writing = false;
 	world.committed = 9;
 	world.got_count = 0;
 	world.answers = 0;
@@ -199,14 +198,20 @@ Test(io, a_notice_of_a_commit_gets_no_second_answer, .init = begin, .fini = end)
 	world.group.info.opts.heartbeat_ms = 0;
 }
 
-Test(io, entries_that_queue_behind_a_slow_write_are_answered_at_once, .init = begin, .fini = end)
+Test(io, entries_are_answered_at_once_before_the_leader_could_miss_an_answer, .init = begin,
+	.fini = end)
 {
-	world.unstored = 2;
+	world.group.info.opts.heartbeat_ms = 100;
+	blx__raft_set_timeouts(world.group.info.raft, 750, 100, 1000);
+	world.is_writing = true;
+	world.waited_ns = 400 * BLX__NS_PER_MS;
 	receive(10, 1, 9);
+	cr_assert_eq(world.answers, 0);
 
-	cr_assert_eq(world.got_count, 2);
-	cr_assert_eq(world.got[1].n_entries, 0);
-	cr_assert_eq(world.answers, 2);
+	world.waited_ns = 500 * BLX__NS_PER_MS;
+	receive(11, 1, 9);
+	cr_assert_eq(world.answers, 1);
+	world.group.info.opts.heartbeat_ms = 0;
 }
 
 bool __wrap_blx__peers_connected(const void *peers, uint64_t id);
