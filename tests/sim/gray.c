@@ -14,10 +14,6 @@ typedef unsigned long long ull;
 /* A victim's slow disk needs at least this for a sync. A sound one needs at most 32 ms. */
 #define SLOW_SYNC_NS (200 * SIM_MS)
 
-/* Of all disks. From about a second on, the product takes two syncs in a row for a hang, and its
- * leader gives way: docs/design/simulation.md. */
-#define ALL_SYNC_NS (625 * SIM_MS)
-
 #define REPEATING                                                                                  \
 	(SIM_GRAY_FLAPPING_DISK | SIM_GRAY_FLAPPING_LINKS | SIM_GRAY_FLAPPING_HOST |               \
 		SIM_GRAY_FLAPPING_MEMBER | SIM_GRAY_OF_CORE)
@@ -82,7 +78,8 @@ static void all_disks_begin(struct sim_gray *gray, enum sim_gray_kind kind)
 	struct sim_cluster *cluster = gray->cluster;
 	/* An election takes six syncs, and no lock outlasts a long one. */
 	uint64_t sync_ns = sim_spread(&gray->rng, 50 * SIM_MS,
-		gray->kinds == SIM_GRAY_SLOW_ELECTION ? 2 * SLOW_SYNC_NS : ALL_SYNC_NS);
+		gray->kinds == SIM_GRAY_SLOW_ELECTION ? 2 * SLOW_SYNC_NS
+						      : gray->times.lease_ns / 8);
 
 	for (unsigned i = 0; i < cluster->count; i++) {
 		if (kind == SIM_GRAY_ALL_DISKS_HUNG) {

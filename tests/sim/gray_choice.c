@@ -57,17 +57,14 @@ enum sim_gray_kind sim_gray_pick(struct blx__rng *rng, unsigned kinds)
 	return (enum sim_gray_kind)kind;
 }
 
-/* In the other runs the product fails where all disks are bad: docs/design/simulation.md. */
-static bool bears_bad_disks(const struct sim_plan *plan)
-{
-	return plan->groups == 0 && 5 * plan->heartbeat_ms <= plan->election_ms;
-}
-
 static unsigned draw_kinds(struct blx__rng *rng, const struct sim_plan *plan)
 {
 	unsigned kinds = 0;
 
-	if (sim_chance(rng, 150) && bears_bad_disks(plan)) {
+	if (sim_chance(rng, 150)) {
+		if (plan->groups > 0) {
+			return SIM_GRAY_ALL_DISKS_HUNG; /* docs/design/simulation.md */
+		}
 		return sim_chance(rng, 300) ? SIM_GRAY_SLOW_ELECTION
 					    : sim_gray_pick(rng, SIM_GRAY_OF_ALL);
 	}
