@@ -28,17 +28,20 @@ void blx__lagging_tick(struct blx__lagging *lagging, struct blx__group *group)
 	lagging->is_own = lagging->behind_ns != 0 && now_ns - lagging->behind_ns >= PERIOD_NS;
 
 	if (!blx__group_is_leader(group)) {
-		lagging->due_index = 0;
-		lagging->next_index = 0;
-	} else if (now_ns >= lagging->next_ns) {
+		lagging->followed_ns = now_ns;
+	}
+	if (now_ns >= lagging->next_ns) {
 		lagging->due_index = lagging->next_index;
 		lagging->next_index = blx__raft_committed(blx__group_raft(group));
 		lagging->next_ns = now_ns + PERIOD_NS;
 	}
 }
 
+/* A new leader knows nothing about a member until that has answered. */
 bool blx__lagging_has(const struct blx__lagging *lagging, struct blx__group *group, uint64_t id)
 {
-	return id != blx__group_info(group)->identity->id &&
-	       blx__raft_match(blx__group_raft(group), id) < lagging->due_index;
+	uint64_t match = blx__raft_match(blx__group_raft(group), id);
+
+	return id != blx__group_info(group)->identity->id && match < lagging->due_index &&
+	       (match != 0 || blx__group_now_ns(group) - lagging->followed_ns >= PERIOD_NS);
 }

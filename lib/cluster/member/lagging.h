@@ -17,7 +17,10 @@ struct blx__lagging {
 	bool is_own;        /* this member lags */
 	uint64_t behind_ns; /* since when it hears a leader and lacks its entries; 0: it does not */
 
-	/* On the leader: the index that was committed one period ago, and the next such. */
+	uint64_t followed_ns; /* when this member last did not lead */
+
+	/* The index that was committed one period ago, and the next such. Followers keep them too,
+	 * so that an election forgives no lag. */
 	uint64_t due_index;
 	uint64_t next_index;
 	uint64_t next_ns;

@@ -42,3 +42,10 @@ ok
 ok
 > who C
 one of them leads, 1 of 1 know a leader
+
+# A member that ends while its disk hangs does not count as sound for that.
+> run 2500
+> kill A
+> run 100
+> disk speeds B
+A hung, B ok, C ok

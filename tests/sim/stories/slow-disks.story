@@ -42,6 +42,7 @@ ok
 
 # So do a fast and a slow voter.
 > sync B 0
+> sync C 200
 > start A
 > sync A 0
 > run 5000

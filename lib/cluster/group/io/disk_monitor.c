@@ -96,8 +96,10 @@ void blx__disk_monitor_on_frame(
 void blx__disk_monitor_on_link(struct blx__group *system, uint64_t id, bool connected)
 {
 	static const struct blx__speed_report fast;
+	struct blx__speed_report last = blx__disk_speed_of(system, id);
+	struct blx__speed_report absent = {.is_slow = last.is_slow, .is_hung = last.is_hung};
 
-	blx__speed_table_set(&system->monitor.others, id, &fast);
+	blx__speed_table_set(&system->monitor.others, id, connected ? &fast : &absent);
 	if (connected && blx__speed_report_differs(&fast, &system->monitor.sent)) {
 		report_send(system, id);
 	}

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Watches the speed of this member's disk (disk_speed.h), and exchanges the result with the other
- * members. A report holds as long as the connection on which it came. Members with fast disks
+ * members. A member that is away stays as slow or hung as it was. Members with fast disks
  * send nothing. All groups of a member share one monitor. Loop thread only.
  *
  * The monitor also bounds the entries that wait in memory for the disk. A member that is backlogged
