@@ -511,7 +511,7 @@ static size_t margin(const struct blx__disk *disk)
  * large, so it is forgotten after LOOK_MS; smaller entries must not wait for it. */
 static bool has_place(struct blx__disk *disk)
 {
-	if (shared(disk)->budget.is_short) {
+	if (shared(disk)->budget.is_short || blx__wal_is_starved(disk->group->info.wal)) {
 		return false;
 	}
 	if (disk->install_ns != 0 && blx__group_now_ns(disk->group) - disk->install_ns <
