@@ -50,7 +50,8 @@ sim_taps += ['blx__removal_v5_admits', 'blx__tend_tick', 'blx__beat_report_put',
   'blx__group_raise_latest', 'blx__io_remove_older', 'blx__wal_find_block_sync', 'blx__disk_tick',
   'blx__io_install_refuse', 'blx__peers_instance', 'blx__peer_hear_known', 'blx__conn_ping', 'blx__set_aside_write',
   'blx__group_time_ms', 'blx__wal_stats_get', 'blx__look_may_start_early', 'blx__custody_next_move',
-  'blx__io_install_begin', 'blx__io_recorded_file']
+  'blx__io_install_begin', 'blx__io_recorded_file', 'blx__disk_monitor_admits', 'blx__speed_report_encode',
+  'blx__disk_majority_is_slow']
 kept_db_link_args = ['-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_prepare',
   '-Wl,--wrap=blx__db_close,--wrap=sqlite3_finalize']
 sim_link_args = kept_db_link_args + oracle_link_args
@@ -500,7 +501,8 @@ endforeach
 foreach name : ['leave-old-map', 'leave-uncommitted', 'replaced-founder', 'offer-before-open', 'rebuilt-idle-group',
   'answer-to-former-run', 'retry-refused', 'one-time', 'unrecorded-snapshots', 'start-with-full-log',
   'space-after-join', 'endless-install', 'lost-disk', 'lost-disk-joiner', 'dead-connection', 'spreading-watch',
-  'watch-below-floor', 'space-returns', 'two-snapshot-files', 'same-snapshot-name', 'rebuilt-last-replica']
+  'watch-below-floor', 'space-returns', 'two-snapshot-files', 'same-snapshot-name', 'rebuilt-last-replica',
+  'hung-follower', 'slow-groups']
   test('sim-finds-story-' + name, blixard_sim,
     args: ['--mutate', 'story:' + name, '--story', files('stories/' + name + '.story')],
     suite: 'sim')

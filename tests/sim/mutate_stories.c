@@ -12,6 +12,7 @@
 #include "cluster/net/server.h"
 #include "cluster/serve/look.h"
 #include "cluster/shard/beat.h"
+#include "cluster/group/io/disk_monitor.h"
 #include "cluster/shard/replica.h"
 #include "cluster/snapshot/manifest.h"
 #include "cluster/snapshot/set_aside.h"
@@ -26,7 +27,7 @@ static const char *const stories[] = {"remove-needed-voter", "remove-while-shrin
 	"unrecorded-snapshots", "start-with-full-log", "space-returns", "space-after-join",
 	"endless-install", "two-snapshot-files", "same-snapshot-name", "lost-disk",
 	"lost-disk-joiner", "dead-connection", "spreading-watch", "watch-below-floor",
-	"rebuilt-last-replica"};
+	"rebuilt-last-replica", "hung-follower", "slow-groups"};
 
 bool sim_mutations_have_story(const char *story)
 {
@@ -382,4 +383,34 @@ const struct blx__history_move *__wrap_blx__custody_next_move(
 	return is_planted("watch-below-floor") && revision <= blx__history_floor(history)
 		       ? NULL
 		       : __real_blx__custody_next_move(history, pattern, revision);
+}
+
+/* ---- slow and hung disks ---- */
+
+__typeof__(blx__disk_monitor_admits) __real_blx__disk_monitor_admits;
+__typeof__(blx__disk_monitor_admits) __wrap_blx__disk_monitor_admits;
+__typeof__(blx__speed_report_encode) __real_blx__speed_report_encode;
+__typeof__(blx__speed_report_encode) __wrap_blx__speed_report_encode;
+__typeof__(blx__disk_majority_is_slow) __real_blx__disk_majority_is_slow;
+__typeof__(blx__disk_majority_is_slow) __wrap_blx__disk_majority_is_slow;
+
+/* A member takes any number of entries into memory, and does not ask its leader to wait. */
+bool __wrap_blx__disk_monitor_admits(struct blx__group *group)
+{
+	return __real_blx__disk_monitor_admits(group) || is_planted("hung-follower");
+}
+
+void __wrap_blx__speed_report_encode(
+	const struct blx__speed_report *report, uint8_t ret_bytes[BLX__SPEED_REPORT_SIZE])
+{
+	struct blx__speed_report told = *report;
+
+	told.is_backlogged = told.is_backlogged && !is_planted("hung-follower");
+	__real_blx__speed_report_encode(&told, ret_bytes);
+}
+
+/* Leadership moves for the balance, however long an election takes. */
+bool __wrap_blx__disk_majority_is_slow(struct blx__group *group)
+{
+	return __real_blx__disk_majority_is_slow(group) && !is_planted("slow-groups");
 }
