@@ -49,7 +49,7 @@
 struct blx__host_kept {
 	char name[BLX_NAME_SIZE];
 	uint64_t kept_ns; /* when the last renewal arrived, in leader time; 0: none in this term */
-	unsigned taking;  /* transactions under way that take something from the host */
+	unsigned taking;  /* transactions in flight that take something from the host */
 	uint64_t halted_in; /* the generation in which the host has reported; 0: none */
 	/* The lease that must expire before that report counts, in ms. 0: its boot has reported. */
 	int64_t halted_lease_ms;

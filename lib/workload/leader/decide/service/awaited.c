@@ -9,8 +9,8 @@
 
 enum deadline { NONE, FENCE, RECOVERY, DRAIN };
 
-/* The name of the node stands between the two parts of a text. A text without the second part names
- * no node. */
+/* The name of the node stands between the two parts of a phrase. A phrase without the second part
+ * names no node. */
 static const struct {
 	const char *name;
 	const char *before;

@@ -14,7 +14,7 @@
  * unless scene/queue.c wakes the service when that changes. */
 void blx__service_classify(struct blx__scene *scene, struct blx__scene_service *service);
 
-/* The second step. If the situation has a text for a revocation, ret_detail gets it; otherwise it
+/* The second step. If the situation has a detail for a revocation, ret_detail gets it; otherwise it
  * is empty. */
 const struct blx__service_rule *blx__service_rule_of(struct blx__scene *scene,
 	const struct blx__scene_service *service, char ret_detail[BLX__DETAIL_MAX]);
