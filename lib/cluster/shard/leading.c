@@ -202,7 +202,7 @@ static const char *why_of(const struct blx__shards *shards, unsigned group,
 		return "outranked";
 	}
 	if (verdict->reason == BLX__PREFER_UNFIT) {
-		(void)strcat(why, ", but is unreachable, lags, or has a full or slow disk");
+		(void)strcat(why, ", but is unreachable, lags or has a full disk");
 		return "unhealthy";
 	}
 	if (verdict->reason == BLX__PREFER_WAITING) {
