@@ -350,7 +350,7 @@ static void on_tick(struct blx__timer *timer)
 	blx__node_poll(node);
 	blx__group_retry(node->group);
 	if (blx__watches_have_seen(&node->system.watches, &seen)) {
-		blx__server_tell_seen(node->server, seen);
+		blx__server_tell_seen(node->server, seen, node->system.watches.turnover);
 	}
 	blx__lists_tick(&node->system.lists);
 	blx__images_tick(&node->system.images);

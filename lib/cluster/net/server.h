@@ -101,8 +101,9 @@ void blx__server_check_clients(struct blx__server *server);
 
 /* Reports to clients, at that interval, that their waiting watches have seen the revision. Without
  * this, a watch that has waited for a long time would have to read all changes again after a lost
- * connection, and some might be discarded by then. */
-void blx__server_tell_seen(struct blx__server *server, uint64_t revision);
+ * connection, and some might be discarded by then. Reports at once if the turnover of the history
+ * differs from that of the last report. */
+void blx__server_tell_seen(struct blx__server *server, uint64_t revision, uint64_t turnover);
 
 /* Returns how many calls of clients were refused for a limit, before they became requests. */
 uint64_t blx__server_limited(const struct blx__server *server);

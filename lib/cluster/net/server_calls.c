@@ -257,15 +257,17 @@ static bool could_learn(const struct guest *guest, uint64_t revision)
 	return guest->conn != NULL && guest->backlog.watching > 0 && guest->seen_told < revision;
 }
 
-void blx__server_tell_seen(struct blx__server *server, uint64_t revision)
+void blx__server_tell_seen(struct blx__server *server, uint64_t revision, uint64_t turnover)
 {
 	uint64_t now = blx__mono_ns(server->opts.env);
 	struct blx__buf *bytes = &server->scratch;
 	struct blx__list *link;
 
-	if (now - server->seen_told_ns < BLX__SERVER_SEEN_MS * BLX__NS_PER_MS) {
+	if (now - server->seen_told_ns < BLX__SERVER_SEEN_MS * BLX__NS_PER_MS &&
+		turnover == server->seen_turnover) {
 		return;
 	}
+	server->seen_turnover = turnover;
 	server->seen_told_ns = now;
 	blx__buf_reset(bytes);
 	blx__put_u64(bytes, revision);

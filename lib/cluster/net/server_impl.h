@@ -72,6 +72,7 @@ struct blx__server {
 	size_t peer_calls_bytes;
 	struct blx__accounts accounts; /* of the subjects */
 	uint64_t seen_told_ns;         /* time of the last BLX__KIND_SEEN */
+	uint64_t seen_turnover;        /* of the history at that time */
 	struct blx__list waiting;      /* guests, for their turn to be read */
 	uint64_t turn;                 /* grows after each turn of the loop with much input */
 	struct blx__timer turn_timer;

@@ -70,17 +70,20 @@ static void refuse_stalled(struct blx__group *group, struct blx__request *reques
 	}
 }
 
-/* Ends all waits soon. A timer that cannot be restarted leaves its request to the deadline. */
-static void end_waits(struct blx__watches *watches)
+/* Ends the waits soon. A timer that cannot be restarted leaves its request to the deadline. */
+static void end_waits(struct blx__watches *watches, bool also_with_parts)
 {
 	struct blx__list *link;
 	unsigned ended = 0;
 
 	blx__list_foreach (link, &watches->waiting) {
-		struct waiting *waiting = blx__container_of(link, struct blx__request, link)->place;
+		struct blx__request *request = blx__container_of(link, struct blx__request, link);
+		struct waiting *waiting = request->place;
 
-		(void)blx__timer_start_ms(
-			blx__group_env(watches->group), &waiting->timer, ended++ / ENDS_PER_MS);
+		if (also_with_parts || request->part == NULL) {
+			(void)blx__timer_start_ms(blx__group_env(watches->group), &waiting->timer,
+				ended++ / ENDS_PER_MS);
+		}
 	}
 }
 
@@ -89,7 +92,10 @@ static void end_waits(struct blx__watches *watches)
 /* A watcher that waits knows only the position at which it began. Other changes push that out of
  * the histories of all members, and after a restart the history begins at the last snapshot. So the
  * waits end early, which gives each watcher a new position. The pause of a millisecond for each
- * watch bounds the cost. */
+ * watch bounds the cost.
+ *
+ * A watch that takes answers in parts reports no progress. It needs its position only to continue
+ * on another connection, and blx__server_tell_seen() tells that for all of them in one frame. */
 static void turnover_check(struct blx__watches *watches)
 {
 	uint64_t turnover = blx__history_quarters(watches->history) +
@@ -100,7 +106,7 @@ static void turnover_check(struct blx__watches *watches)
 	}
 	watches->turnover = turnover;
 	if (watches->count > 0) {
-		end_waits(watches);
+		end_waits(watches, false);
 		watches->is_turnover_paused =
 			blx__timer_start_ms(blx__group_env(watches->group),
 				&watches->turnover_timer, watches->count) == 0;
@@ -404,7 +410,7 @@ void blx__watches_poll(struct blx__watches *watches)
 
 	watches->is_stalled = (watches->count > 0 || was_stalled) && is_stalled(watches->group);
 	if (watches->is_stalled && !was_stalled) {
-		end_waits(watches);
+		end_waits(watches, true);
 	}
 	if (!watches->resting && !blx__watch_index_is_idle(&watches->index)) {
 		pass_on(watches);

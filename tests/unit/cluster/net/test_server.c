@@ -336,8 +336,8 @@ SERVER_TEST(watch_that_goes_on_ends_when_its_client_no_longer_wants_it)
 static void tell_seen(uint64_t revision)
 {
 	pipe_net_pass(&net, BLX__SERVER_SEEN_MS);
-	blx__server_tell_seen(node.server, revision);
-	blx__server_tell_seen(node.server, revision + 1); /* too early */
+	blx__server_tell_seen(node.server, revision, 0);
+	blx__server_tell_seen(node.server, revision + 1, 0); /* too early */
 	pipe_net_run(&net);
 }
 
@@ -362,9 +362,13 @@ SERVER_TEST(client_learns_what_its_waiting_watches_have_seen)
 	cr_assert_eq(caller.seen, 8);
 	cr_assert_eq(caller.seen_call, 9, "the later ones do not wait yet");
 
+	blx__server_tell_seen(node.server, 9, 1);
+	pipe_net_run(&net);
+	cr_assert_eq(caller.seen, 9, "a turnover does not wait for the interval");
+
 	first_asked()->backlog->watching--;
 	tell_seen(10);
-	cr_assert_eq(caller.seen, 8, "it reads slowly, so its watch is held");
+	cr_assert_eq(caller.seen, 9, "it reads slowly, so its watch is held");
 	cr_assert_eq(caller.replies, 0);
 }
 
