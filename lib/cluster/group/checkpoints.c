@@ -354,7 +354,7 @@ void blx__checkpoints_end(
 	}
 }
 
-bool blx__checkpoints_clear(
+bool blx__checkpoints_end_urgently(
 	struct blx__group *system, enum blx__checkpoint_kind kind, const char *key)
 {
 	struct blx__checkpoints *all = &system->checkpoints;
@@ -371,7 +371,6 @@ bool blx__checkpoints_clear(
 	entry = entry_of(system, kind, key);
 	if (entry != NULL) {
 		entry->page->is_urgent = true;
-		blx__checkpoints_write_urgent(system);
 	}
 	return entry == NULL;
 }

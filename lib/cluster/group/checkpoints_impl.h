@@ -29,7 +29,8 @@ bool blx__checkpoints_are_loaded(struct blx__group *system);
 /* Frees the entry if its wait has ended, and no record can have it. */
 void blx__checkpoints_release(struct blx__checkpoints *all, struct blx__checkpoints_entry *entry);
 
-/* Writes the urgent pages, unless a write is in flight. */
-void blx__checkpoints_write_urgent(struct blx__group *system);
+/* Is blx__checkpoints_clear() without the write: it only marks the page as urgent. */
+bool blx__checkpoints_end_urgently(
+	struct blx__group *system, enum blx__checkpoint_kind kind, const char *key);
 
 #endif

@@ -203,11 +203,16 @@ static bool is_urgent(struct blx__group *system, const struct blx__checkpoints_p
 	return page->is_urgent;
 }
 
-void blx__checkpoints_write_urgent(struct blx__group *system)
+bool blx__checkpoints_clear(
+	struct blx__group *system, enum blx__checkpoint_kind kind, const char *key)
 {
-	if (!system->checkpoints.is_writing) {
+	if (blx__checkpoints_end_urgently(system, kind, key)) {
+		return true;
+	}
+	if (!system->checkpoints.is_writing && blx__checkpoints_are_loaded(system)) {
 		write_pages(system, is_urgent);
 	}
+	return false;
 }
 
 static bool is_due(struct blx__group *system, const struct blx__checkpoints_page *page)
