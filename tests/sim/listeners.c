@@ -159,6 +159,17 @@ static struct blx__probe *list_servers(const struct sim_manager *manager)
 	return probe;
 }
 
+/* Returns the probed unit if it runs without its assigned port, as after a start by hand. */
+static struct sim_unit *without_port(
+	struct sim_manager *manager, const struct blx__probe_request *request)
+{
+	int number = request->unit[0] != '\0' ? manager->copies->kind->number(request->unit) : -1;
+
+	return number >= 0 && manager->list[number].has_process && manager->list[number].port == 0
+		       ? &manager->list[number]
+		       : NULL;
+}
+
 /* Another server passes the probe, unless the request names the unit that must own the socket. */
 static struct blx__probe *probe_port(
 	struct sim_manager *manager, const struct blx__probe_request *request)
@@ -180,6 +191,7 @@ static struct blx__probe *probe_port(
 		passes = has_address(manager, request) &&
 			 (is_foreign || (unit != NULL && sim_unit_passes_probe(unit)));
 	}
+	unit = unit != NULL ? unit : without_port(manager, request);
 	if (!passes && unit != NULL) {
 		unit->probe_failed_ns = sim_manager_world(manager)->now_ns;
 	}
