@@ -501,15 +501,15 @@ endforeach
 foreach name : ['leave-old-map', 'leave-uncommitted', 'replaced-founder', 'offer-before-open', 'rebuilt-idle-group',
   'answer-to-former-run', 'retry-refused', 'one-time', 'unrecorded-snapshots', 'start-with-full-log',
   'space-after-join', 'endless-install', 'lost-disk', 'lost-disk-joiner', 'dead-connection', 'spreading-watch',
-  'watch-below-floor', 'space-returns', 'two-snapshot-files', 'same-snapshot-name', 'rebuilt-last-replica',
+  'watch-below-floor', 'space-returns', 'rebuilt-last-replica',
   'hung-follower', 'slow-groups']
   test('sim-finds-story-' + name, blixard_sim,
     args: ['--mutate', 'story:' + name, '--story', files('stories/' + name + '.story')],
     suite: 'sim')
 endforeach
-# Below cluster version 6, a removal has other rules.
+# Below cluster version 6, a removal has other rules. Below 7, the log stays quiet while a member is away.
 foreach name : ['remove-needed-voter', 'remove-while-founding', 'remove-while-growing', 'remove-while-promoting',
-  'remove-while-shrinking', 'remove-undone-by-crash']
+  'remove-while-shrinking', 'remove-undone-by-crash', 'two-snapshot-files', 'same-snapshot-name']
   args = ['--upgrade', '--story', files('stories/' + name + '.story')]
   test('sim-story-' + name + '-v5', blixard_sim, args: args, suite: 'sim')
   test('sim-finds-story-' + name, blixard_sim, args: ['--mutate', 'story:' + name] + args, suite: 'sim')
