@@ -191,7 +191,9 @@ static struct blx__probe *probe_port(
 		passes = has_address(manager, request) &&
 			 (is_foreign || (unit != NULL && sim_unit_passes_probe(unit)));
 	}
-	unit = unit != NULL ? unit : without_port(manager, request);
+	if (!is_fixed && unit == NULL) {
+		unit = without_port(manager, request);
+	}
 	if (!passes && unit != NULL) {
 		unit->probe_failed_ns = sim_manager_world(manager)->now_ns;
 	}
