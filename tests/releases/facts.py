@@ -86,7 +86,7 @@ def setting_facts(member):
     for line in member("config", "ls").splitlines()[1:]:
         yield f"setting {line.split()[0]}", "known"
     for name, setting in member.json("config", "ls").items():
-        if setting.get("set") is False:
+        if setting.get("set") is False and name != "version":  # the leader sets it soon after the start
             yield f"setting {name}", f"default={setting['value']}"
 
 
