@@ -41,8 +41,9 @@ expect 0 2 on a kv get /c --consistent
 
 echo "-- the disks of both followers hang"
 until_true 20 on a cluster transfer a
-hang b
 hang c
+on a kv put /a 2 # c lacks the last committed write, and b has it
+hang b
 expect 6 "timed out" on a --timeout 1s kv put /a 3
 until_true 20 probe_says a "the cluster cannot commit writes"
 for name in a b c; do until_true 20 is_stale $name; done

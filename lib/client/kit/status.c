@@ -73,9 +73,8 @@ static int confirm(blx_client *client, const char *path, struct blx__currency cu
 	int rv = probe(client, path, &opts, &info, &why);
 	bool is_confirmed = rv == 0 || rv == BLX_ENOENT;
 
-	if (path != NULL) {
-		currency.commit_wait_ms =
-			is_confirmed && info.age_ms != UINT64_MAX ? info.age_ms : 0;
+	if (path != NULL && is_confirmed) {
+		currency.commit_wait_ms = info.age_ms != UINT64_MAX ? info.age_ms : 0;
 	}
 	if (is_confirmed && blx__currency_is_stalled(currency)) {
 		staleness->age_ms = currency.commit_wait_ms;
@@ -87,7 +86,8 @@ static int confirm(blx_client *client, const char *path, struct blx__currency cu
 	} else if (rv == BLX_ENOQUORUM || rv == BLX_ETIMEOUT || rv == BLX_ENOTMEMBER ||
 		   rv == BLX_EREMOVED || rv == BLX_EUNAVAILABLE) {
 		staleness->is_stale = 1;
-		staleness->has_leader = staleness->has_leader && rv != BLX_ENOQUORUM;
+		staleness->has_leader = staleness->has_leader && rv != BLX_ENOQUORUM &&
+					!blx__currency_is_stalled(currency);
 	} else {
 		blx__error_copy(error, &why);
 		return rv;
