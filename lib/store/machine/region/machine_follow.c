@@ -8,10 +8,6 @@
 #include "store/machine/region/region_timeline.h"
 #include "store/machine/shard/cargo.h"
 
-/* An image with at most this many differences is applied like a transaction, so that watches go
- * on. A larger one replaces the tree, which takes no time. */
-#define REPLAY_MAX 16384
-
 /* Puts the item, or with NULL removes the key. The item is borrowed. */
 typedef int take_fn(
 	struct blx__machine *machine, const uint8_t *key, size_t len, struct blx__item *item);
@@ -158,7 +154,7 @@ static int staged_begin(struct blx__machine *machine)
 						       : blx__tree_create(&machine->staged_kept);
 }
 
-static int each_piece(struct blx__machine *machine, take_fn *take)
+static int stage_stored_pieces(struct blx__machine *machine)
 {
 	struct blx__ledger_key key = blx__ledger_key(BLX__LEDGER_STAGED);
 	struct blx__cursor cursor;
@@ -168,7 +164,7 @@ static int each_piece(struct blx__machine *machine, take_fn *take)
 
 	for (; rv == 0 && piece != NULL; piece = blx__ledger_next(&cursor, key)) {
 		rv = unload(machine, (struct blx__span){blx__item_value(piece), piece->value_len},
-			machine->region.staging.to.revision, take, &count);
+			machine->region.staging.to.revision, stage_set, &count);
 	}
 	return rv;
 }
@@ -189,7 +185,7 @@ int blx__machine_read_region(struct blx__machine *machine)
 		return 0;
 	}
 	rv = staged_begin(machine);
-	rv = rv != 0 ? rv : each_piece(machine, stage_set);
+	rv = rv != 0 ? rv : stage_stored_pieces(machine);
 	return rv == BLX_EPROTO ? BLX_ECORRUPT : rv;
 }
 
@@ -270,14 +266,10 @@ int blx__machine_install(struct blx__machine *machine)
 
 	PRE(staging->run != 0);
 
-	if (!staging->is_diff || staging->changes > REPLAY_MAX) {
+	/* An image lacks the values in between, so it never passes for a transaction. */
+	if (!staging->is_diff || staging->changes > 0) {
 		keep_ahead(machine, staging->to.revision);
 		rv = replace_tree(machine);
-	} else if (staging->changes > 0) {
-		keep_ahead(machine, staging->to.revision);
-		rv = each_piece(machine, blx__machine_set);
-		INVARIANT(rv != BLX_EPROTO); /* each was read before it was stored */
-		rv = rv != 0 ? rv : blx__machine_revision_up(machine);
 	}
 	region->position = staging->to;
 	region->points = staging->points;

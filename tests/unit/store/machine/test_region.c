@@ -452,6 +452,57 @@ Test(region, a_fork_in_another_family_shares_nothing, .init = begin, .fini = end
 	cr_assert_eq(region()->flags, BLX__REGION_BOUND | BLX__REGION_HELD);
 }
 
+static bool refuse_change(void *data, uint64_t revision, const struct blx__machine_change *change)
+{
+	(void)data;
+	(void)revision;
+	(void)change;
+	cr_assert_fail("an image passes for a transaction");
+	return false;
+}
+
+static void count_call(void *data, uint64_t revision, const struct blx__tree *tree)
+{
+	(void)revision;
+	(void)tree;
+	++*(unsigned *)data;
+}
+
+static void ignore_call(void *data, uint64_t revision, const struct blx__tree *tree)
+{
+	(void)data;
+	(void)revision;
+	(void)tree;
+}
+
+/* It lacks the values that the keys had in between. */
+Test(region, an_image_of_differences_tells_watches_of_their_gap, .init = begin, .fini = end)
+{
+	struct blx__region_command image = {.verb = BLX__REGION_STAGE,
+		.from = at(10),
+		.to = at(20),
+		.run = 2,
+		.is_diff = true,
+		.is_last = true};
+	unsigned gaps = 0;
+
+	cr_assert_eq(stage(0, true, "a"), 0);
+	blx__machine_observe(one.machine, &(struct blx__machine_observer){.changed = refuse_change,
+						  .committed = ignore_call,
+						  .replaced = count_call,
+						  .data = &gaps});
+	gaps = 0; /* a new observer gets the present state first */
+	cr_assert_eq(run_with(image, "b", 15), 0);
+	cr_assert_eq(gaps, 1);
+	cr_assert_eq(keys(), 2);
+
+	image.from = at(20);
+	image.to = at(30);
+	image.run = 3;
+	cr_assert_eq(run(image), 0);
+	cr_assert_eq(gaps, 1, "nothing differs, so the state stays");
+}
+
 static int put_own(const char *name, const char *value)
 {
 	char path[64];
