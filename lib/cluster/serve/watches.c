@@ -70,8 +70,9 @@ static void refuse_stalled(struct blx__group *group, struct blx__request *reques
 	}
 }
 
-/* Ends the waits soon. A timer that cannot be restarted leaves its request to the deadline. */
-static void end_waits(struct blx__watches *watches, bool also_with_parts)
+/* Ends the waits soon, and returns how many. A timer that cannot be restarted leaves its request to
+ * the deadline. */
+static unsigned end_waits(struct blx__watches *watches, bool also_with_parts)
 {
 	struct blx__list *link;
 	unsigned ended = 0;
@@ -85,6 +86,7 @@ static void end_waits(struct blx__watches *watches, bool also_with_parts)
 				ended++ / ENDS_PER_MS);
 		}
 	}
+	return ended;
 }
 
 /* ---- positions that get old ------------------------------------------------------- */
@@ -92,7 +94,7 @@ static void end_waits(struct blx__watches *watches, bool also_with_parts)
 /* A watcher that waits knows only the position at which it began. Other changes push that out of
  * the histories of all members, and after a restart the history begins at the last snapshot. So the
  * waits end early, which gives each watcher a new position. The pause of a millisecond for each
- * watch bounds the cost.
+ * ended wait bounds the cost.
  *
  * A watch that takes answers in parts reports no progress. It needs its position only to continue
  * on another connection, and blx__server_tell_seen() tells that for all of them in one frame. */
@@ -100,17 +102,16 @@ static void turnover_check(struct blx__watches *watches)
 {
 	uint64_t turnover = blx__history_quarters(watches->history) +
 			    blx__group_counters(watches->group)->snapshots_taken;
+	unsigned ended;
 
 	if (turnover == watches->turnover || watches->is_turnover_paused) {
 		return;
 	}
 	watches->turnover = turnover;
-	if (watches->count > 0) {
-		end_waits(watches, false);
-		watches->is_turnover_paused =
-			blx__timer_start_ms(blx__group_env(watches->group),
-				&watches->turnover_timer, watches->count) == 0;
-	}
+	ended = end_waits(watches, false);
+	watches->is_turnover_paused =
+		ended > 0 && blx__timer_start_ms(blx__group_env(watches->group),
+				     &watches->turnover_timer, ended) == 0;
 }
 
 static void on_turnover_timer(struct blx__timer *timer)
@@ -410,7 +411,7 @@ void blx__watches_poll(struct blx__watches *watches)
 
 	watches->is_stalled = (watches->count > 0 || was_stalled) && is_stalled(watches->group);
 	if (watches->is_stalled && !was_stalled) {
-		end_waits(watches, true);
+		(void)end_waits(watches, true);
 	}
 	if (!watches->resting && !blx__watch_index_is_idle(&watches->index)) {
 		pass_on(watches);
