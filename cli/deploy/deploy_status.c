@@ -3,6 +3,7 @@
 #include "cli.h"
 #include "deploy/verdict.h"
 #include "quote.h"
+#include "svc/failed_nodes.h"
 
 /* Of the column CHANGED, without the count of what does not fit. */
 #define CHANGES_WIDTH 40
@@ -100,6 +101,7 @@ static void print_status(const struct ctx *ctx, const json_t *status)
 	FOREACH_ITEM (skipped, json_object_get(status, "skipped_nodes")) {
 		out_table_add_field(&table, "skipped", ctx_fill(ctx, skipped, "{node} {cause}"));
 	}
+	failed_nodes_add(ctx, &table, status);
 	out_table_print(&table);
 	status_print_more(json_object_get(status, "copies"), columns);
 }

@@ -3,6 +3,7 @@
 #include "cli.h"
 #include "svc/obstacles.h"
 #include "quote.h"
+#include "svc/failed_nodes.h"
 #include "definition.h"
 
 #include <poll.h>
@@ -210,6 +211,7 @@ static void print_job(const struct ctx *ctx, const json_t *job)
 		out_table_add_field(
 			&table, "skipped", ctx_fill(ctx, job, "{skipped}, last at {skipped_at}"));
 	}
+	failed_nodes_add(ctx, &table, job);
 	out_table_print(&table);
 	print_runs(json_object_get(job, "runs"));
 }

@@ -6,6 +6,7 @@
 #include "svc/data.h"
 #include "svc/unfenceable.h"
 #include "svc/awaited.h"
+#include "svc/failed_nodes.h"
 #include "definition.h"
 
 /* ---- define, adopt -------------------------------------------------------------- */
@@ -322,6 +323,7 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	if (status_integer(root, "failures") != 0) {
 		out_table_add_field(&table, "failures", ctx_fill(ctx, root, "{failures}"));
 	}
+	failed_nodes_add(ctx, &table, root);
 	out_table_add_field(&table, "detail", record_detail(root));
 	out_table_add_field(&table, "waits for", awaited_summary(ctx, root));
 	out_table_add_field(&table, "warning", warning_of(ctx, root));

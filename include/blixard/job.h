@@ -106,6 +106,7 @@ BLX_API int blx_job_resume(
  *	succeeded_at  the end of the last run that has succeeded
  *	skipped, skipped_at
  *	              how many due times have not become a run, and when that last happened
+ *	failed_nodes  only with a name: as in the record of its service (record.h)
  *	runs          a list, oldest first, of objects with
  *	  number       from 1
  *	  state        "Queued", "Starting" or "Running"; after its end "Succeeded", "Failed",

@@ -146,12 +146,14 @@ enum blx_record_kind {
 	 *	failures         halved for every 5 minutes that it runs
 	 *	failed_at        time of the last failure
 	 *	failures_before  failures before the current owner was set
-	 *	stop_agreed      the stop_timeout when the owner was set; the fence counts with it
-	 *	lease_epoch      that of the owner's node when it got the service
-	 *	waiver           enum blx_waiver: whether its owner may run it without a host lease
-	 *	node_maintenance boolean: the owner's node is in maintenance
-	 *	moved_from       the node that it had to leave, for blx_host_restore(); empty: none
-	 *	start_reason     enum blx_workload_reason: why the owner of a workload has got it,
+	 *	failed_nodes     list of JSON objects with "node", "failed_at" and "detail", oldest
+	 *	                 first: up to 8 nodes that it has left after failures_max failures,
+	 *or where an attempt of its job has failed. Placement takes them last stop_agreed      the
+	 *stop_timeout when the owner was set; the fence counts with it lease_epoch      that of the
+	 *owner's node when it got the service waiver           enum blx_waiver: whether its owner
+	 *may run it without a host lease node_maintenance boolean: the owner's node is in
+	 *maintenance moved_from       the node that it had to leave, for blx_host_restore(); empty:
+	 *none start_reason     enum blx_workload_reason: why the owner of a workload has got it,
 	 *	                 unless by a migration
 	 *	start_from       the node that had that workload before; empty: none
 	 *	left             list of nodes that a shared service left and that have not

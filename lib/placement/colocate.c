@@ -148,7 +148,10 @@ static void judge(struct trial *trial, const struct blx__plan_node *node, const 
 			(blx__plan_is_pinned_elsewhere(trial->plans[i], reasons) ? 2 * UINT16_MAX
 										 : 0) +
 			((reasons >> BLX__REASON_DATA & 1) != 0 ? 4 * UINT16_MAX : 0);
-		score -= i > 0 ? blx__plan_port_penalty(trial->plans[i], node) : 0;
+		if (i > 0) {
+			score -= blx__plan_port_penalty(trial->plans[i], node) +
+				 blx__plan_failure_penalty(trial->plans[i], node);
+		}
 		first_at = first != 0 ? first_at : i;
 		first = first != 0 ? first : reasons;
 	}

@@ -16,6 +16,9 @@
 #include <stdio.h>
 #include <string.h>
 
+/* More than the rest of any score, with the penalty for a port. */
+#define FAILURE_PENALTY (INT64_C(1) << 50)
+
 /* ---- constraints ---------------------------------------------------------------- */
 
 static bool is_among(blx__word word, const blx__word *list, size_t count)
@@ -217,9 +220,19 @@ static int64_t score_of_strategy(const blx_place_plan *plan, const struct blx__p
 	return share;
 }
 
+int64_t blx__plan_failure_penalty(const blx_place_plan *plan, const struct blx__plan_node *node)
+{
+	size_t rank = plan->request.failed_count;
+
+	while (rank > 0 && plan->failed[rank - 1] != node->name) {
+		rank--;
+	}
+	return (int64_t)rank * FAILURE_PENALTY;
+}
+
 int64_t blx__plan_score(const blx_place_plan *plan, const struct blx__plan_node *node)
 {
-	return score_of_strategy(plan, node) -
+	return score_of_strategy(plan, node) - blx__plan_failure_penalty(plan, node) -
 	       (plan->request.ports.count > 0 ? blx__plan_port_penalty(plan, node) : 0);
 }
 
@@ -431,7 +444,12 @@ static bool prepare(blx_place_plan *plan)
 		plan->driver = blx__word_find(&model->words, plan->driver_name);
 		plan->request.driver = plan->driver_name;
 	}
-	plan->request.name = NULL; /* both pointers belong to the caller */
+	INVARIANT(request->failed_count <= BLX__FAILED_NODES_MAX);
+	for (i = 0; i < request->failed_count; i++) {
+		plan->failed[i] = blx__word_find(&model->words, request->failed[i].node);
+	}
+	plan->request.name = NULL; /* these pointers belong to the caller */
+	plan->request.failed = NULL;
 	plan->request.group = NULL;
 	return true;
 }
@@ -502,6 +520,8 @@ struct blx__place_request blx__place_request_of(
 		.memory = service->memory,
 		.ports = blx__host_ports_of(service),
 		.data = blx__data_tie_of(service),
+		.failed = service->failed_nodes,
+		.failed_count = service->failed_nodes_count,
 		.constraints = service->constraints,
 		.constraints_count = service->constraints_count};
 

@@ -45,6 +45,8 @@ struct blx__place_request {
 	int strategy;
 	const struct blx__constraint *constraints;
 	size_t constraints_count;
+	const struct blx__failed_node *failed; /* service/failed_nodes.h */
+	size_t failed_count;
 	struct blx__host_ports ports;
 	struct blx__data_tie data; /* zeroed: any node, as for a migration that copies the data */
 	char program[BLX__PROGRAM_ID_SIZE]; /* that the node must have; empty: none */
@@ -60,12 +62,13 @@ struct blx_place_plan {
 	blx__word name;
 	blx__word group;
 	blx__word driver;
-	char driver_name[BLX_DRIVER_NAME_SIZE]; /* request.driver points here, unless it is NULL */
-	char service[BLX_NAME_SIZE];            /* to look up in the hosts' reports; empty: none */
-	struct blx__plan_asked *asked;          /* owned */
-	struct blx__constraint *constraints;    /* owned */
-	blx__word chosen;                       /* the name of a node; 0: none */
-	int64_t nearest;                        /* as blx_place_plan_nearest() */
+	char driver_name[BLX_DRIVER_NAME_SIZE];  /* request.driver points here, unless it is NULL */
+	char service[BLX_NAME_SIZE];             /* to look up in the hosts' reports; empty: none */
+	struct blx__plan_asked *asked;           /* owned */
+	struct blx__constraint *constraints;     /* owned */
+	blx__word failed[BLX__FAILED_NODES_MAX]; /* the nodes of request.failed, which is NULL */
+	blx__word chosen;                        /* the name of a node; 0: none */
+	int64_t nearest;                         /* as blx_place_plan_nearest() */
 };
 
 /* Chooses a node, as blx_place(). */
@@ -103,6 +106,9 @@ const struct blx__plan_ask *blx__plan_port_holder(
  * floating address. They can then share the node, but only if neither binds the wildcard address.
  */
 int64_t blx__plan_port_penalty(const blx_place_plan *plan, const struct blx__plan_node *node);
+/* Returns what the score loses if the request has failed on the node: more than all else can give,
+ * and the more the later that was. */
+int64_t blx__plan_failure_penalty(const blx_place_plan *plan, const struct blx__plan_node *node);
 /* Returns the value of the label, or 0 if the node does not have it. */
 blx__word blx__plan_label_of(const struct blx__plan_node *node, blx__word key);
 /* True if a constraint of the request tolerates the taint. */

@@ -8,6 +8,7 @@
 #include "stops.h"
 #include "waits.h"
 #include "programs.h"
+#include "store/record/service/failed_nodes.h"
 #include "store/record/service/leftovers.h"
 #include "store/record/service/definition.h"
 #include "store/record/table/fields.h"
@@ -121,6 +122,44 @@ int __wrap_blx__leftovers_read(
 static bool has_decoded_at_most(char **args)
 {
 	return most_decoded <= strtoul(args[0], NULL, 10);
+}
+
+/* Of a service, or else of the last version of a deployment. Each word is NODE or NODE:CAUSE, where
+ * the detail contains CAUSE. */
+static bool has_failed_on(char **args)
+{
+	json_t *service = record_of("services", args[0]);
+	json_t *deployment = record_of("deployments", args[0]);
+	const json_t *versions = json_object_get(deployment, "versions");
+	const json_t *version = json_array_get(versions, json_array_size(versions) - 1);
+	const json_t *list = json_object_get(service, "failed_nodes");
+	size_t count = 0;
+	bool has = true;
+
+	for (; args[count + 1] != NULL && strcmp(args[count + 1], "none") != 0; count++) {
+		const char *word = args[count + 1];
+		const char *cause = strchr(word, ':') != NULL ? strchr(word, ':') + 1 : "";
+		const json_t *entry = json_array_get(list, count);
+		struct blx__failed_node failed;
+		char node[BLX_NAME_SIZE];
+
+		(void)snprintf(node, sizeof node, "%.*s", (int)strcspn(word, ":"), word);
+		if (version != NULL) {
+			has = has && blx__version_failed_node(version, node, &failed) &&
+			      strstr(failed.detail, cause) != NULL;
+		} else {
+			has = has && entry != NULL &&
+			      strcmp(json_string_value(json_object_get(entry, "node")), node) ==
+				      0 &&
+			      strstr(json_string_value(json_object_get(entry, "detail")), cause) !=
+				      NULL;
+		}
+	}
+	has = has && count == json_array_size(list) +
+				      json_object_size(json_object_get(version, BLX__FAILED_ON));
+	json_decref(service);
+	json_decref(deployment);
+	return has;
 }
 
 static bool came_from(char **args)
@@ -510,6 +549,7 @@ const struct fact facts[] = {
 	{"the runs of * are ...",
 		job_runs_are}, /* their states, each with "/" and an exit status */
 	{"the last run of * says ...", job_says},
+	{"the failed nodes of * are ...", has_failed_on}, /* or "none" */
 	{"* has skipped * times", job_has_skipped},
 	{"* was started * times", has_booted},
 	{"the copies of * are ...", copies_are}, /* as copies_running() */

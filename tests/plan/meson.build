@@ -29,7 +29,7 @@ foreach name : [
     'gate-timeout', 'job-late-start',
     'upgrade', 'waits', 'stop-order', 'stop-order-copies', 'stop-order-deadline', 'stop-order-jobs', 'stop-raised', 'stop-raised-copies',
     'pinned-down', 'ports', 'ports-colocation', 'ports-copies', 'ports-floating', 'ports-shared',
-    'job-args', 'job-retries', 'job-retries-lost',
+    'failed-nodes', 'failed-nodes-jobs', 'failed-nodes-copies', 'job-args', 'job-retries', 'job-retries-lost',
     'ports-auto', 'ports-auto-by-hand', 'ports-auto-copies', 'ports-auto-gained', 'ports-auto-returns',
     'check', 'check-migration', 'check-restart', 'order',
     'colocation', 'colocation-failover', 'colocation-leave', 'colocation-migration',

@@ -168,6 +168,9 @@
 /* The first version that puts unstable hosts on probation. */
 #define BLX__FORMAT_HOST_PROBATION 7
 
+/* The first version whose services remember where they have failed: service/failed_nodes.h. */
+#define BLX__FORMAT_SERVICE_FAILURES 7
+
 /* The formats that have an extension. */
 enum blx__format_place {
 	BLX__FORMAT_ENTRY = 0,    /* machine/command.h */

@@ -5,6 +5,7 @@
 #include "core/base/error.h"
 #include "ops/apply/readiness.h"
 #include "ops/apply/run.h"
+#include "ops/apply/wait_failures.h"
 #include "ops/apply/wait_reverts.h"
 #include "ops/base/json.h"
 #include "ops/base/timeout.h"
@@ -230,6 +231,9 @@ int blx__apply_wait(blx_client *client, const struct desired *desired, const jso
 			blx__wait_note_reverts(client, desired, result);
 		}
 		rv = say_not_ready(not_ready, rv == 0 ? BLX_EFAILED : rv, error);
+	}
+	if (has_ended) {
+		blx__wait_note_failures(client, awaited, result);
 	}
 	json_decref(not_ready);
 	json_decref(pending);

@@ -49,6 +49,37 @@ static void check_address(struct exam *exam, const char *name, const json_t *sta
 	}
 }
 
+static json_t *remedy_of_failures(const char *name, const char *node)
+{
+	char buffers[2][EXAM_WORD_SIZE];
+	const char *word = blx__exam_word(name, buffers[0]);
+
+	return json_sprintf("See \"blixard logs %s --node %s\". Mend the host, and run \"blixard "
+			    "deploy restart %s\".",
+		word, blx__exam_word(node, buffers[1]), word);
+}
+
+/* The other hosts hide the fault, until one of them is lost. */
+static void check_failed_nodes(struct exam *exam, const char *name, const json_t *status)
+{
+	const json_t *nodes = json_object_get(status, "failed_nodes");
+
+	for (size_t i = 0; i < json_array_size(nodes); i++) {
+		const json_t *failed = json_array_get(nodes, i);
+		const char *node = blx__field_string(failed, "node");
+		const char *detail = blx__field_string(failed, "detail");
+
+		blx__exam_add(exam, WARNING, DEPLOYMENT,
+			"the deployment %s has no copy on %s, because it kept failing there%s%s",
+			name, node, detail[0] != '\0' ? ": " : "", detail);
+		if (!exam->failed) { /* a warning is the last finding */
+			exam->failed = json_object_set_new(json_array_get(exam->list,
+								   json_array_size(exam->list) - 1),
+					       "remedy", remedy_of_failures(name, node)) != 0;
+		}
+	}
+}
+
 void blx__findings_check_deployment(struct exam *exam, const char *name, const json_t *status)
 {
 	const char *rollout = blx__field_string(status, "rollout");
@@ -65,6 +96,9 @@ void blx__findings_check_deployment(struct exam *exam, const char *name, const j
 	} else if (strcmp(rollout, "Paused") == 0) {
 		blx__exam_add(exam, WARNING, DEPLOYMENT,
 			"the deployment %s is paused, so no version replaces its copies", name);
+	}
+	if (strcmp(rollout, "Failed") != 0) {
+		check_failed_nodes(exam, name, status);
 	}
 	check_address(exam, name, status);
 	check_inputs(exam, name, status);

@@ -65,7 +65,7 @@ static bool may_be_in_trouble(const blx_list_entry *entry)
 	return blx__entry_may_have(entry, "detail") || blx__entry_may_have(entry, "paused") ||
 	       blx__entry_may_have(entry, "Failed") || blx__entry_may_have(entry, "Revert") ||
 	       blx__entry_may_have(entry, "outdated") || blx__entry_may_have(entry, "missing") ||
-	       blx__entry_may_have(entry, "address");
+	       blx__entry_may_have(entry, "address") || blx__entry_may_have(entry, "failed_on");
 }
 
 /* Leaves out a deployment that is gone, or not valid. */

@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "placement/lasting.h"
 #include "store/record/deployment/copy.h"
+#include "store/record/service/failed_nodes.h"
 #include "workload/api/place_model_dirs.h"
 
 #include <string.h>
@@ -85,4 +86,29 @@ json_t *blx__deployment_skipped(blx_client *client, uint64_t until_ns, const cha
 	}
 	blx_place_model_free(model);
 	return skipped;
+}
+
+json_t *blx__deployment_failed_nodes(const struct blx__deployment *record, const json_t *copies)
+{
+	const json_t *version = blx__deployment_target(record)->json;
+	json_t *times = json_object_get(version, BLX__FAILED_ON);
+	json_t *list = json_array();
+	const char *node;
+	json_t *time;
+
+	if (blx__deployment_is_idle(record)) {
+		return list;
+	}
+	json_object_foreach(times, node, time)
+	{
+		struct blx__failed_node failed;
+
+		if (blx__version_failed_node(version, node, &failed) &&
+			!has_copy_on(copies, node) &&
+			json_array_append_new(list, blx__failed_node_json(&failed)) != 0) {
+			json_decref(list);
+			return NULL;
+		}
+	}
+	return list;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The nodes that a deployment with a copy on each node leaves out, because of their hosts. */
+/* The nodes that a deployment leaves out, because of their hosts. */
 #ifndef BLX_API_DEPLOYMENT_SKIPPED_H
 #define BLX_API_DEPLOYMENT_SKIPPED_H
 
@@ -14,5 +14,9 @@ const struct blx__unit_row *blx__deployment_fault_on(
  * status. NULL: out of memory. */
 json_t *blx__deployment_skipped(blx_client *client, uint64_t until_ns, const char *name,
 	const struct blx__deployment *record, const json_t *copies);
+
+/* Returns the nodes without a copy on which the target has failed (service/failed_nodes.h). NULL:
+ * out of memory. */
+json_t *blx__deployment_failed_nodes(const struct blx__deployment *record, const json_t *copies);
 
 #endif

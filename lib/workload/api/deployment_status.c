@@ -424,7 +424,7 @@ static json_t *status_json(const struct status *status)
 	blx__version_failure(
 		target->detail[0] != '\0' ? target : last_of_operator(status), failure);
 	root = json_pack(
-		"{s:s, s:I, s:s, s:b, s:I, s:I, s:s, s:s, s:s, s:o, s:O, s:o, s:s, s:o, s:o}",
+		"{s:s, s:I, s:s, s:b, s:I, s:I, s:s, s:s, s:s, s:o, s:O, s:o, s:s, s:o, s:o, s:o}",
 		"name", status->name, "version", (json_int_t)target->version, "rollout",
 		rollout_of(status), "settled", is_settled(status), "ready",
 		(json_int_t)status->ready, "updated", (json_int_t)status->updated, "waits_for",
@@ -433,7 +433,8 @@ static json_t *status_json(const struct status *status)
 		status->copies, "versions", versions, "verdict",
 		blx__verdict_name(verdict_of(status)), "cause", cause_of(status), "skipped_nodes",
 		blx__deployment_skipped(status->verdicts->client, status->verdicts->until_ns,
-			status->name, record, status->copies));
+			status->name, record, status->copies),
+		"failed_nodes", blx__deployment_failed_nodes(record, status->copies));
 	return blx__deployment_add_inputs(record, blx__vip_status_add(&status->vip, record, root));
 }
 

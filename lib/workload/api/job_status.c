@@ -9,6 +9,7 @@
 #include "core/base/opts.h"
 #include "store/kv/json.h"
 #include "store/record/rule/rule.h"
+#include "store/record/service/failed_nodes.h"
 #include "store/record/table/defined.h"
 
 #include <inttypes.h>
@@ -106,14 +107,35 @@ static json_t *job_json(struct status *status)
 	return json;
 }
 
-/* Appends the description of status->job. */
-static int describe(struct status *status, json_t *all, blx_error *error)
+/* Returns 0, or -1 if out of memory. */
+static int add_failed_nodes(const struct blx__service *service, json_t *json)
+{
+	int rv = json_object_set_new(json, "failed_nodes", json_array());
+
+	for (size_t i = 0; i < service->failed_nodes_count; i++) {
+		rv |= json_array_append_new(json_object_get(json, "failed_nodes"),
+			blx__failed_node_json(&service->failed_nodes[i]));
+	}
+	return rv;
+}
+
+/* Appends the description of status->job. A list does without a further read for each job. */
+static int describe(struct status *status, bool is_listed, json_t *all, blx_error *error)
 {
 	const struct blx__run *active = blx__job_active(&status->job);
-	int rv = active != NULL && active->state == BLX__RUN_STARTING ? read_service(status, error)
-								      : 0;
+	bool is_starting = active != NULL && active->state == BLX__RUN_STARTING;
+	int rv = is_starting || !is_listed ? read_service(status, error) : 0;
+	json_t *json;
 
-	return rv != 0 || json_array_append_new(all, job_json(status)) == 0 ? rv : no_memory(error);
+	if (rv != 0) {
+		return rv;
+	}
+	json = job_json(status);
+	if (json_array_append_new(all, json) != 0 ||
+		(!is_listed && add_failed_nodes(&status->service, json) != 0)) {
+		return no_memory(error);
+	}
+	return 0;
 }
 
 static int describe_one(struct status *status, json_t *all, blx_error *error)
@@ -123,7 +145,7 @@ static int describe_one(struct status *status, json_t *all, blx_error *error)
 		status->client, status->name, &status->read, &status->job, &revision, error);
 
 	blx__free(status->job.extra);
-	return rv != 0 ? rv : describe(status, all, error);
+	return rv != 0 ? rv : describe(status, false, all, error);
 }
 
 /* Leaves out what is no job. A client of an earlier version may have stored that. */
@@ -145,7 +167,7 @@ static int describe_all(struct status *status, json_t *all, blx_error *error)
 
 		blx__free(status->job.extra);
 		status->name = entry.name;
-		rv = code == 0            ? describe(status, all, error)
+		rv = code == 0            ? describe(status, true, all, error)
 		     : code == BLX_ENOMEM ? no_memory(error)
 					  : 0;
 	}

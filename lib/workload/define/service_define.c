@@ -7,6 +7,7 @@
 #include "store/record/deployment/copy.h"
 #include "store/record/input/inputs.h"
 #include "store/record/rule/rule.h"
+#include "store/record/service/failed_nodes.h"
 #include "store/record/service/address.h"
 #include "store/record/service/data_define.h"
 #include "store/record/service/definition.h"
@@ -152,6 +153,7 @@ void blx__service_set_wanted(struct blx__service *service, int wanted)
 		return;
 	}
 	blx__service_forgive(service);
+	blx__service_clear_failed_nodes(service);
 	if (service->owner[0] == '\0') {
 		/* The old reason concerns an earlier attempt. */
 		blx__explanations_clear(service);

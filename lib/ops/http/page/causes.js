@@ -67,7 +67,7 @@ export function inputs({session}, {env, secrets, files, inputs_changed: hasChang
 }
 
 // Members write these as they go. A change of any other field is one of the definition.
-const BOOKKEEPING = new RegExp("^(node|epoch|seen|reason|fail(ures|ures_before|ed_at)$|restarted|start|stop_agreed|" +
+const BOOKKEEPING = new RegExp("^(node|epoch|seen|reason|fail(ures|ures_before|ed_at|ed_nodes)$|restarted|start|stop_agreed|" +
 	"fence_(agreed|epoch)|gate_|lease_|inputs_|data_|job_|copy_|receiver|waiver|prefer|left|moved_from|" +
 	"loopback_only|unreachable_ports)");
 

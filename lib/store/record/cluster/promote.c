@@ -11,6 +11,7 @@
 #include "store/record/service/on_node.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/table/structs.h"
+#include "store/record/service/failed_nodes.h"
 #include "store/record/service/waiver.h"
 #include "store/record/vm/vm_storage.h"
 
@@ -158,6 +159,10 @@ static int promote_service(
 		if (has_waivers(promotion->tree)) {
 			blx__waiver_lose_trace(service);
 			memset(service->moved_from, 0, sizeof service->moved_from);
+		}
+		if (blx__setting_of(promotion->tree, BLX__SETTING_VERSION) >=
+			BLX__FORMAT_SERVICE_FAILURES) {
+			blx__service_clear_failed_nodes(service);
 		}
 	} else if (service->owner[0] != '\0' && service->migration[0] == '\0') {
 		/* Its host has stopped it on purpose, which must not count as a failure. */

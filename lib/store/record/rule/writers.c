@@ -16,7 +16,7 @@ static const char *const *const fields_of[] = {
 		"migration", "stop_agreed", "lease_epoch", "gate_digest", "node_maintenance",
 		"moved_from", "start_reason", "start_from", "node_members", "vm", "guest_address",
 		"receiver", "receiver_epoch", "copy_of", "copy_digest", "copy_base", "withdrawn",
-		"seen_node", "data_left"),
+		"seen_node", "data_left", "failed_nodes"),
 	[BLX__WRITER_HOST] = FIELDS("host_reason", "host_detail", "failures", "failures_before",
 		"waiver", "left", "data_stamp", "data_nodes", "data_accepted", "seen", "seen_at",
 		"seen_user", "seen_uid", "readiness", "loopback_only", "unreachable_ports",

@@ -141,6 +141,15 @@ struct blx__node_member {
 	int64_t member;
 };
 
+#define BLX__FAILED_NODES_MAX 8
+
+/* A node on which a service has failed (service/failed_nodes.h). */
+struct blx__failed_node {
+	char node[BLX_NAME_SIZE];
+	int64_t failed_at;
+	char detail[BLX__DETAIL_MAX / 2];
+};
+
 /* What has become of an operator's request. */
 enum blx__result {
 	BLX__RESULT_NONE = 0, /* no request */
@@ -276,6 +285,8 @@ struct blx__service {
 	char left[BLX__VALUES_MAX][BLX_NAME_SIZE];
 	size_t node_members_count;
 	struct blx__node_member node_members[BLX__NODE_MEMBERS_MAX];
+	size_t failed_nodes_count;
+	struct blx__failed_node failed_nodes[BLX__FAILED_NODES_MAX]; /* oldest first */
 	int vm; /* 1: the leader derives this service from the VM of the same name */
 	char guest_address[BLX__IP_TEXT_SIZE]; /* that has the VM's ports; empty: the host has them
 						*/

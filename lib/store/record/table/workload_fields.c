@@ -144,6 +144,15 @@ static const struct blx__field node_member_fields[] = {
 static const struct blx__record node_member_record =
 	PART("the member of a node", struct blx__node_member, node_member_fields);
 
+static const struct blx__field failed_node_fields[] = {
+	{TEXT(struct blx__failed_node, node), ALWAYS},
+	{TIME(struct blx__failed_node, failed_at), ALWAYS},
+	{TEXT(struct blx__failed_node, detail), ALWAYS},
+};
+
+static const struct blx__record failed_node_record =
+	PART("a failed node", struct blx__failed_node, failed_node_fields);
+
 /* ---- of both -------------------------------------------------------------------- */
 
 static const char *const service_states[] = {
@@ -324,6 +333,8 @@ static const struct blx__field service_fields[] = {
 	{TEXT(SERVICE, start_from), ADDED(BLX__FORMAT_START_REASONS), HARMLESS},
 	{TEXTS(SERVICE, left), HARMLESS},
 	{OBJECTS(SERVICE, node_members, &node_member_record), ADDED(BLX__FORMAT_HOST_MEMBERS),
+		HARMLESS},
+	{OBJECTS(SERVICE, failed_nodes, &failed_node_record), ADDED(BLX__FORMAT_SERVICE_FAILURES),
 		HARMLESS},
 	{BOOL(SERVICE, vm), HARMLESS},
 	{TEXT(SERVICE, guest_address), ADDED(BLX__FORMAT_CHECKS), HARMLESS},

@@ -2,8 +2,11 @@
 /* Asks placement for a node for the service of a step, and words why none fits. */
 #include "workload/leader/decide/hand.h"
 
+#include "core/base/format.h"
 #include "core/base/texts.h"
 #include "placement/place.h"
+#include "store/record/service/failed_nodes.h"
+#include "store/record/service/host_id.h"
 #include "workload/leader/decide/place/vip.h"
 
 #include <stdio.h>
@@ -115,6 +118,20 @@ bool blx__hand_choose(const struct blx__hand *hand, const char *avoid, char ret_
 	}
 	blx_place_plan_free(plan);
 	return found;
+}
+
+bool blx__hand_note_failure(struct blx__hand *hand, const char *detail)
+{
+	const struct blx__scene *scene = hand->scene;
+	struct blx__service *service = hand->service;
+
+	if (blx__setting_of(scene->tree, BLX__SETTING_VERSION) < BLX__FORMAT_SERVICE_FAILURES ||
+		service->seen_node[0] == '\0' || blx__host_is_former(service->seen_node)) {
+		return false;
+	}
+	blx__service_add_failed_node(
+		service, blx__failed_node_of(service->seen_node, scene->time_ns, detail));
+	return true;
 }
 
 uint64_t blx__hand_reasons(const struct blx__hand *hand, const char *node)

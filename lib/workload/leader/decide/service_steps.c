@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "store/record/service/explanation.h"
+#include "store/record/service/failed_nodes.h"
 #include "store/record/service/ports.h"
 #include "store/record/service/waiver.h"
 
@@ -85,6 +86,7 @@ void blx__service_give(struct blx__service *service, const char *node, uint64_t 
 	PRE(service->owner[0] == '\0' || strcmp(service->owner, node) != 0);
 
 	blx__service_leave(service, node);
+	blx__service_remove_failed_node(service, node);
 	blx__name_set(service->owner, node);
 	blx__name_set(service->seen_node, node);
 	blx__name_set(service->prefer, "");

@@ -296,7 +296,8 @@ bool blx__failures_are_kept(const struct blx__copies *copies);
 /* Sets has_failed of the nodes from the record, and counts them. */
 void blx__failures_read(struct blx__copies *copies, int role);
 
-/* Adds the nodes of failing copies to their versions. False: the record stays as it is. */
+/* Adds the nodes of failing copies to their versions, and removes outdated ones. False: the record
+ * stays as it is. */
 bool blx__failures_note(struct blx__copies *copies);
 
 /* Replaces failing copies, and those on a host with a dead link, if another node fits. */

@@ -1,27 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A copy that keeps failing may have a bad host or a bad version. Another node tells which. The
- * version keeps the nodes on which it has failed, so that its copies do not return there:
- *
- *	"failed_on": {"n1": 1767225600000}, "failed_members": {"n1": 7}
- *
- * The values are the cluster's times in ms, and from cluster version 6 on the ids of the hosts.
- * Members of earlier versions keep the fields with any value, so what has another form counts as
- * absent.
+ * version keeps the nodes on which it has failed (service/failed_nodes.h). For a time its copies do
+ * not return there. The status names such a node until a copy gets healthy there.
  */
 #include "workload/leader/decide/copies/copies.h"
 
 #include "core/base/format.h"
+#include "store/record/service/failed_nodes.h"
 #include "store/record/service/host_id.h"
-
-#define FAILED_ON      "failed_on"
-#define FAILED_MEMBERS "failed_members"
+#include "store/record/table/owned.h"
 
 /* After this long a node is tried again: it may have been mended, or not have been the cause. */
 #define KEPT_MS (INT64_C(15) * 60 * 1000)
-
-/* Bounds the record. If a version fails on that many nodes, further copies stay where they are. */
-#define NODES_MAX 8
 
 /* ---- the record ----------------------------------------------------------------- */
 
@@ -49,8 +40,8 @@ static json_t *time_of(const struct blx__copies *copies, int role, size_t node)
 {
 	const json_t *version = copies->versions[role]->json;
 	const char *name = name_of(copies, node);
-	const json_t *member = json_object_get(json_object_get(version, FAILED_MEMBERS), name);
-	json_t *time = json_object_get(json_object_get(version, FAILED_ON), name);
+	const json_t *member = json_object_get(json_object_get(version, BLX__FAILED_MEMBERS), name);
+	json_t *time = json_object_get(json_object_get(version, BLX__FAILED_ON), name);
 
 	return time != NULL && blx__host_is(host_of(copies, node), name, json_integer_value(member))
 		       ? time
@@ -61,7 +52,7 @@ void blx__failures_read(struct blx__copies *copies, int role)
 {
 	int64_t now_ms = copies->scene->time_ns / BLX__NS_PER_MS;
 
-	if (json_object_get(copies->versions[role]->json, FAILED_ON) == NULL ||
+	if (json_object_get(copies->versions[role]->json, BLX__FAILED_ON) == NULL ||
 		!blx__failures_are_kept(copies)) {
 		return;
 	}
@@ -76,47 +67,113 @@ void blx__failures_read(struct blx__copies *copies, int role)
 	}
 }
 
-/* Writes the ids of the failed nodes, with the further one. Returns 0, or -1 if out of memory. */
-static int write_members(const struct blx__copies *copies, int role, size_t further)
+static void remove_node(json_t *version, const char *name)
 {
-	json_t *members = json_object();
-	int rv = 0;
-
-	for (size_t i = 0; rv == 0 && i < copies->model->nodes_count; i++) {
-		if (i == further || copies->nodes[i].has_failed[role]) {
-			rv = json_object_set_new(members, name_of(copies, i),
-				json_integer(host_of(copies, i).member));
-		}
-	}
-	rv = rv != 0 ? rv : json_object_set(copies->versions[role]->json, FAILED_MEMBERS, members);
-	json_decref(members);
-	return rv;
+	(void)json_object_del(json_object_get(version, BLX__FAILED_MEMBERS), name);
+	(void)json_object_del(json_object_get(version, BLX__FAILED_DETAILS), name);
+	(void)json_object_del(json_object_get(version, BLX__FAILED_ON), name); /* may own name */
 }
 
-/* Drops the nodes whose time is over. Leaves the times as they are if out of memory. */
-static bool add_node(struct blx__copies *copies, int role, size_t node)
+/* Takes value. Returns 0, or -1 if out of memory. */
+static int set_entry(json_t *version, const char *field, const char *name, json_t *value)
 {
-	json_t *nodes = json_object();
-	int rv = json_object_set_new(nodes, name_of(copies, node),
-		json_integer(copies->scene->time_ns / BLX__NS_PER_MS));
+	if (!json_is_object(json_object_get(version, field))) {
+		(void)json_object_set_new(version, field, json_object());
+	}
+	return json_object_set_new(json_object_get(version, field), name, value);
+}
 
-	for (size_t i = 0; rv == 0 && i < copies->model->nodes_count; i++) {
-		if (copies->nodes[i].has_failed[role]) {
-			rv = json_object_set(nodes, name_of(copies, i), time_of(copies, role, i));
+/* Drops nodes whose time is over, until there is space for a further one. */
+static void make_space(const struct blx__copies *copies, int role)
+{
+	json_t *version = copies->versions[role]->json;
+	const json_t *nodes = json_object_get(version, BLX__FAILED_ON);
+
+	for (size_t i = 0;
+		json_object_size(nodes) >= BLX__FAILED_NODES_MAX && i < copies->model->nodes_count;
+		i++) {
+		if (!copies->nodes[i].has_failed[role]) {
+			remove_node(version, name_of(copies, i));
 		}
 	}
-	if (rv == 0 && copies->scene->has_host_members) {
-		rv = write_members(copies, role, node);
+}
+
+/* Without memory, the version only lacks the cause. */
+static void add_detail(const struct blx__copies *copies, const struct blx__copy *copy)
+{
+	BLX__CLEANUP_RECORD struct blx__service *service = NULL;
+	const struct blx__record *table = blx__record_of(BLX_RECORD_SERVICE);
+	const struct blx__tree *tree = copies->scene->tree;
+	struct blx__failed_node failed;
+
+	if (blx__setting_of(tree, BLX__SETTING_VERSION) < BLX__FORMAT_SERVICE_FAILURES ||
+		blx__record_create(table, blx__tree_child(tree, table->dir, copy->service->name),
+			&service) != 0) {
+		return;
 	}
-	if (rv == 0) {
-		rv = json_object_set(copies->versions[role]->json, FAILED_ON, nodes);
+	failed = blx__failed_node_of(name_of(copies, copy->node), 0, service->detail);
+	(void)set_entry(copies->versions[copy->role]->json, BLX__FAILED_DETAILS, failed.node,
+		json_string(failed.detail));
+}
+
+/* False: out of memory. */
+static bool add_node(struct blx__copies *copies, const struct blx__copy *copy)
+{
+	json_t *version = copies->versions[copy->role]->json;
+	struct blx__host_id host = host_of(copies, copy->node);
+
+	remove_node(version, host.name);
+	make_space(copies, copy->role);
+	if ((copies->scene->has_host_members && set_entry(version, BLX__FAILED_MEMBERS, host.name,
+							json_integer(host.member)) != 0) ||
+		set_entry(version, BLX__FAILED_ON, host.name,
+			json_integer(copies->scene->time_ns / BLX__NS_PER_MS)) != 0) {
+		return false;
 	}
-	json_decref(nodes);
-	if (rv == 0) {
-		copies->nodes[node].has_failed[role] = true;
-		copies->failed_nodes[role]++;
+	add_detail(copies, copy);
+	copies->nodes[copy->node].has_failed[copy->role] = true;
+	copies->failed_nodes[copy->role]++;
+	return true;
+}
+
+static bool has_healthy_copy(const struct blx__copies *copies, int role, size_t node)
+{
+	for (size_t i = 0; i < copies->count; i++) {
+		const struct blx__copy *copy = &copies->list[i];
+
+		if (copy->node == node && copy->role == role && copy->is_healthy) {
+			return true;
+		}
 	}
-	return rv == 0;
+	return false;
+}
+
+/* Returns whether the host is gone, or its time is over and the version works there. */
+static bool is_outdated(const struct blx__copies *copies, int role, const char *name)
+{
+	const struct blx__plan_node *found = blx__model_node(copies->model, name);
+	size_t node = found != NULL ? (size_t)(found - copies->model->nodes) : BLX__NO_NODE;
+
+	return node == BLX__NO_NODE || time_of(copies, role, node) == NULL ||
+	       (!copies->nodes[node].has_failed[role] && has_healthy_copy(copies, role, node));
+}
+
+static bool remove_outdated(const struct blx__copies *copies, int role)
+{
+	json_t *version = copies->versions[role]->json;
+	json_t *nodes = json_object_get(version, BLX__FAILED_ON);
+	size_t before = json_object_size(nodes);
+	const char *name;
+	json_t *time;
+	void *next;
+
+	json_object_foreach_safe(nodes, next, name, time)
+	{
+		if (is_outdated(copies, role, name)) {
+			remove_node(version, name);
+		}
+	}
+	return json_object_size(nodes) < before;
 }
 
 /* Returns whether the state lets a copy be replaced by one with the same template. */
@@ -126,18 +183,24 @@ static bool may_repeat(const struct blx__copies *copies, int role)
 	       !(copies->state == BLX__ROLLOUT_FAILED && role == BLX__TARGET);
 }
 
+/* If a version fails on BLX__FAILED_NODES_MAX nodes, further copies stay where they are. */
 bool blx__failures_note(struct blx__copies *copies)
 {
 	bool is_changed = false;
 
+	if (!blx__failures_are_kept(copies)) {
+		return false;
+	}
+	for (int role = 0; role < BLX__TEMPLATE_ROLES; role++) {
+		is_changed |= copies->versions[role] != NULL && remove_outdated(copies, role);
+	}
 	for (size_t i = 0; i < copies->count; i++) {
 		const struct blx__copy *copy = &copies->list[i];
 
 		if (copy->is_failing && !copy->is_chosen && may_repeat(copies, copy->role) &&
 			!copies->nodes[copy->node].has_failed[copy->role] &&
-			copies->failed_nodes[copy->role] < NODES_MAX &&
-			blx__failures_are_kept(copies) &&
-			add_node(copies, copy->role, copy->node)) {
+			copies->failed_nodes[copy->role] < BLX__FAILED_NODES_MAX &&
+			add_node(copies, copy)) {
 			is_changed = true;
 		}
 	}

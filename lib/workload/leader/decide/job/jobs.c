@@ -88,12 +88,22 @@ static void end_run(struct step *step, struct blx__run *run, int state, const ch
 	step->changes_job = true;
 }
 
-/* Like end_run(), unless another attempt follows. */
+/* The next attempt and the next run then prefer another node. */
+static void blame_node(struct step *step, const char *detail)
+{
+	step->changes_service |= blx__hand_note_failure(&step->hand, detail);
+}
+
+/* Like end_run(), unless another attempt follows. A loss says nothing about the job on its node. */
 static void end_attempt(struct step *step, struct blx__run *run, int state, const char *detail)
 {
 	int64_t pause_s = run->retried < 7 ? INT64_C(1) << run->retried : RETRY_PAUSE_MAX_S;
 	char text[2 * BLX__DETAIL_MAX];
 
+	if (run->state == BLX__RUN_RUNNING &&
+		(state == BLX__RUN_FAILED || state == BLX__RUN_TIMED_OUT)) {
+		blame_node(step, detail != NULL ? detail : run->detail);
+	}
 	if (run->retries_left == 0 || (state != BLX__RUN_FAILED && state != BLX__RUN_LOST)) {
 		end_run(step, run, state, detail);
 		return;
@@ -183,6 +193,7 @@ static void judge_run(struct step *step, struct blx__run *run)
 		(void)snprintf(text, sizeof text, "%s cannot start it: %s", service->owner,
 			service->detail);
 		stop_run(step, run, BLX__RUN_FAILED, text);
+		blame_node(step, service->detail);
 	} else if (!is_claimed && step->scene->time_ns - run->started_at >= UNSTARTABLE_NS &&
 		   blx__program_is_unobtainable(&step->hand, text)) {
 		stop_run(step, run, BLX__RUN_FAILED, text);

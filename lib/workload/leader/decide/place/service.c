@@ -184,6 +184,10 @@ static void revoke(struct blx__scene *scene, const struct blx__scene_service *se
 	PRE(service->migration[0] == '\0');
 
 	if (blx__hand_begin(&hand, scene, service->name)) {
+		/* The node of a floating address follows from the copies. */
+		if (reason == BLX_REASON_FAILED_TOO_OFTEN && !service->is_vip) {
+			(void)blx__hand_note_failure(&hand, hand.service->detail);
+		}
 		blx__service_revoke(hand.service);
 		blx__explanations_clear(hand.service);
 		(void)blx__service_explain(hand.service, reason, detail);
