@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verbs that change a deployment, and wait for it. */
 #include "cli.h"
+#include "deploy/versions.h"
 #include "svc/obstacles.h"
 #include "quote.h"
 #include "definition.h"
@@ -225,31 +226,97 @@ static json_t *await_outdated_inputs(struct ctx *ctx)
 	return json_object_get(status, "outdated_inputs");
 }
 
+/* Returns the newest version of the status whose field has that value; NULL: none. */
+static const json_t *find_version(const json_t *status, const char *field, const json_t *value)
+{
+	const json_t *found = NULL;
+
+	FOREACH_ITEM (version, json_object_get(status, "versions")) {
+		found = json_equal(json_object_get(version, field), value) ? version : found;
+	}
+	return found;
+}
+
+/* Returns the version that a revert has undone, if all versions since then are like the last. */
+static const json_t *find_reverted(const json_t *status, const json_t *made)
+{
+	const json_t *versions = json_object_get(status, "versions");
+
+	for (size_t i = json_array_size(versions); i-- > 1;) {
+		const json_t *version = json_array_get(versions, i);
+
+		if (status_is(version, "cause", "Inputs") ||
+			!json_equal(json_object_get(version, "service"),
+				json_object_get(made, "service"))) {
+			break;
+		}
+		if (status_is(version, "cause", "Revert")) {
+			return status_integer(made, "from") >= status_integer(version, "from")
+				       ? json_array_get(versions, i - 1)
+				       : NULL;
+		}
+	}
+	return NULL;
+}
+
+/* Says where the rollback goes, and adds that to the result. */
+static void tell_rollback(struct ctx *ctx, json_t *result)
+{
+	const char *name = ctx->args.words[0];
+	const json_t *status = status_for_hints(ctx);
+	const json_t *made = find_version(status, "cause", KEEP(ctx, json_string("Rollback")));
+	const json_t *to = find_version(status, "version", json_object_get(made, "from"));
+	const json_t *left = find_version(
+		status, "version", KEEP(ctx, json_integer(status_integer(made, "version") - 1)));
+	const json_t *reverted =
+		opt_text(&ctx->args, OPT_TO) == NULL ? find_reverted(status, made) : NULL;
+	const char *changes = version_changes(ctx, made, left);
+
+	if (made == NULL) {
+		return;
+	}
+	(void)json_object_set(result, "version", json_object_get(made, "version"));
+	(void)json_object_set(result, "to", json_object_get(made, "from"));
+	if (reverted != NULL) {
+		hint(ctx,
+			"deployment %s: version %s was reverted already, so it stays as version "
+			"%s; "
+			"--to goes further back",
+			name, ctx_fill(ctx, reverted, "{version}"), ctx_fill(ctx, made, "{from}"));
+		return;
+	}
+	hint(ctx, "deployment %s: %s%s%s%s", name,
+		ctx_fill(ctx, made, "version {version} returns to version {from}"),
+		to != NULL ? ctx_fill(ctx, to, " of {created_at}") : "",
+		changes[0] != '\0' ? "; that changes " : "", changes);
+}
+
 VERB(deploy_rollback, VERB_MEMBER | VERB_LONG)
 {
 	uint64_t version = arg_number(ctx, OPT_TO, 1, INT64_MAX, 0);
 	const char *name = ctx->args.words[0];
-	json_t *outdated;
+	json_t *result = KEEP(
+		ctx, json_pack("{s:s, s:o}", "done", ctx->verb->name, "name", out_json_text(name)));
+	json_t *outdated = NULL;
 
 	if (opt_flag(&ctx->args, OPT_CURRENT_INPUTS)) {
 		CALL(ctx, blx_rollout_rollback_definition, name, version, ctx_left_ms(ctx));
-		return wait_if_asked(ctx);
+	} else {
+		CALL(ctx, blx_rollout_rollback, name, version, ctx_left_ms(ctx));
+		outdated = await_outdated_inputs(ctx);
 	}
-	CALL(ctx, blx_rollout_rollback, name, version, ctx_left_ms(ctx));
-	outdated = await_outdated_inputs(ctx);
-	if (json_array_size(outdated) == 0) {
-		return wait_if_asked(ctx);
+	tell_rollback(ctx, result);
+	if (json_array_size(outdated) > 0) {
+		hint(ctx,
+			"blixard: warning: the rollback returns to an old content of %s; \"blixard "
+			"deploy "
+			"restart %s\" gives this definition the current secrets and files",
+			ctx_fill(ctx, outdated, "{:list}"), name);
+		(void)json_object_set(result, "outdated_inputs", outdated);
 	}
-	hint(ctx,
-		"blixard: warning: the rollback returns to an old content of %s; \"blixard deploy "
-		"restart %s\" gives this definition the current secrets and files",
-		ctx_fill(ctx, outdated, "{:list}"), name);
 	if (opt_flag(&ctx->args, OPT_WAIT)) {
 		wait_for(ctx, 0);
 	}
 	progress_end();
-	return out_say(ctx,
-		json_pack("{s:s, s:o, s:O}", "done", ctx->verb->name, "name", out_json_text(name),
-			"outdated_inputs", outdated),
-		"");
+	return out_say(ctx, json_incref(result), "");
 }

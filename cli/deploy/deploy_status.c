@@ -2,6 +2,7 @@
 /* deploy ls, status and history. */
 #include "cli.h"
 #include "deploy/verdict.h"
+#include "deploy/versions.h"
 #include "quote.h"
 #include "svc/failed_nodes.h"
 
@@ -118,8 +119,7 @@ VERB(deploy_status, VERB_CONNECTED)
 	return stale_exit_code(&stale, rv, status_flag(status, "settled"));
 }
 
-/* Returns the names of the fields and inputs in which a version differs from the one before it. */
-static const char *changes_of(const struct ctx *ctx, const json_t *version, const json_t *before)
+const char *version_changes(const struct ctx *ctx, const json_t *version, const json_t *before)
 {
 	json_t *now = json_object_get(version, "service");
 	json_t *then = json_object_get(before, "service");
@@ -163,7 +163,7 @@ static void print_history(const struct ctx *ctx, const json_t *root)
 		out_table_fill(&table, version,
 			status_integer(version, "from") != 0 ? "{cause} (as {from})" : "{cause}");
 		out_table_fill(&table, version, "state");
-		out_table_add(&table, changes_of(ctx, version, before));
+		out_table_add(&table, version_changes(ctx, version, before));
 		before = version;
 	}
 	out_table_print(&table);

@@ -113,14 +113,16 @@ BLX_API int blx_rollout_restart(
 /*
  * Makes a new version with the definition, the secrets and the files of an earlier one, and ends a
  * pause. It needs no promotion. copies and update stay as they are. version 0: the last complete
- * version that differs from the current one. BLX_ENOENT also if there is no such version; the last
- * 10 are kept.
+ * version that differs from the current one by more than a restart; after a revert, the version of
+ * that revert, so that no copy is replaced. "from" of the new version in blx_deployment_status() is
+ * the chosen one. BLX_ENOENT also if there is no such version; the last 10 are kept.
  */
 BLX_API int blx_rollout_rollback(blx_client *client, const char *name, uint64_t version,
 	uint32_t timeout_ms, blx_error *error);
 
 /* Like blx_rollout_rollback(), but the copies get the secrets and files that the store has now.
- * version 0: the last complete version whose definition differs from the current one. */
+ * version 0: the last complete version whose definition differs from the current one, or that
+ * of a revert which has undone a change of the definition. */
 BLX_API int blx_rollout_rollback_definition(blx_client *client, const char *name, uint64_t version,
 	uint32_t timeout_ms, blx_error *error);
 

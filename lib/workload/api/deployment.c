@@ -4,6 +4,7 @@
 
 #include "client/kit/change.h"
 #include "core/base/opts.h"
+#include "store/record/deployment/rollback.h"
 #include "store/record/deployment/serial.h"
 
 #include <inttypes.h>
@@ -107,60 +108,28 @@ struct rollback {
 	bool is_of_definition; /* the copies get the current secrets and files */
 };
 
-/* An address belongs to the deployment, and to no copy. */
-static bool has_fields_of(const json_t *template, json_t *other)
-{
-	const char *field;
-	json_t *value;
-
-	json_object_foreach(other, field, value)
-	{
-		if (!blx__template_field_is_serial(field) && strcmp(field, "address") != 0 &&
-			!json_equal(value, json_object_get(template, field))) {
-			return false;
-		}
-	}
-	return true;
-}
-
-/* Skips the versions that differ from the target only by a restart, a secret or a file. */
-static const struct blx__version *find_other_definition(const struct blx__deployment *deployment)
-{
-	json_t *target = blx__deployment_target(deployment)->template;
-
-	for (size_t i = deployment->versions_count; i-- > 0;) {
-		const struct blx__version *version = &deployment->versions[i];
-
-		if (version->state == BLX__VERSION_COMPLETE &&
-			!(has_fields_of(version->template, target) &&
-				has_fields_of(target, version->template))) {
-			return version;
-		}
-	}
-	return NULL;
-}
-
-static const struct blx__version *find_version(
+static struct blx__rollback find_version(
 	const struct blx__deployment *deployment, const struct rollback *rollback)
 {
+	if (rollback->version == 0) {
+		return blx__rollback_choose(deployment, rollback->is_of_definition);
+	}
 	for (size_t i = 0; i < deployment->versions_count; i++) {
 		if ((uint64_t)deployment->versions[i].version == rollback->version) {
-			return &deployment->versions[i];
+			return (struct blx__rollback){.to = &deployment->versions[i]};
 		}
 	}
-	if (rollback->version != 0) {
-		return NULL;
-	}
-	return rollback->is_of_definition ? find_other_definition(deployment)
-					  : blx__deployment_stable(deployment,
-						    blx__deployment_target(deployment)->digest);
+	return (struct blx__rollback){.to = NULL};
 }
 
-/* Contents are kept for each template, so one with a new serial gets the current contents. */
+/* Contents are kept for each template, so one with a new serial gets the current contents. A
+ * rollback whose work is done replaces no copy. It still makes a version, which a wait can await
+ * and which ends the report of the failure. */
 static int change_rollback(struct blx__deployment_edit *edit, blx_error *error)
 {
 	const struct rollback *rollback = edit->data;
-	const struct blx__version *from = find_version(&edit->before, rollback);
+	struct blx__rollback found = find_version(&edit->before, rollback);
+	const struct blx__version *from = found.to;
 	struct blx__version next = {.cause = BLX__CAUSE_ROLLBACK, .created_at = blx__wall_ns()};
 	int rv;
 
@@ -177,7 +146,8 @@ static int change_rollback(struct blx__deployment_edit *edit, blx_error *error)
 	next.from = from->version;
 	next.template = json_copy(from->template);
 	rv = json_object_size(next.template) == json_object_size(from->template) ? 0 : -1;
-	if (rv == 0 && rollback->is_of_definition) {
+	if (rv == 0 && rollback->is_of_definition &&
+		(!found.is_done || blx__version_has_sources(from))) {
 		rv = json_object_set_new(next.template, BLX__TEMPLATE_RESTART,
 			json_integer(blx__deployment_target(&edit->before)->version + 1));
 	}

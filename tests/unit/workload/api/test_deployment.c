@@ -172,6 +172,103 @@ Test(deployment, a_rollback_of_the_definition_skips_versions_with_the_same_one)
 	json_decref(status);
 }
 
+#define VERSION(number, cause, state, template)                                                    \
+	"{'version': " #number ", 'cause': '" #cause "', 'state': '" #state "', " template "},"
+#define CPU(cpu)           "'template': {'cpu': " #cpu "}"
+#define RESTARTED(cpu, at) "'template': {'cpu': " #cpu ", 'restart': " #at "}"
+#define WITH_FILE(cpu, at)                                                                         \
+	"'template': {'cpu': " #cpu ", 'files': {'f': '/:files/f'}, 'restart': " #at "}"
+#define NEW_CONTENT "'changed_inputs': ['/:files/f'], "
+
+/* The list ends with a comma. The leader has compared the contents of all versions up to bound. */
+static void put_versions(const char *list, int bound)
+{
+	char text[2048];
+
+	(void)snprintf(text, sizeof text,
+		"{'copies': 0, 'wanted': 'Stopped', 'inputs': {'version': %d}, 'versions': [%.*s]}",
+		bound, (int)strlen(list) - 1, list);
+	(void)one_put(&one, "/:deployments/app", quoted(text));
+}
+
+/* Returns the version that a rollback takes; 0: it finds none. */
+static json_int_t roll_back(void)
+{
+	int rv = blx_rollout_rollback(one.client, "app", 0, ONE_LONG_MS, &one.error);
+	json_t *status = status_of("app");
+	json_t *versions = json_object_get(status, "versions");
+	json_int_t from = json_integer_value(
+		json_object_get(json_array_get(versions, json_array_size(versions) - 1), "from"));
+
+	cr_assert(rv == 0 || rv == BLX_ENOENT, "%s", one.error.message);
+	json_decref(status);
+	return rv == 0 ? from : 0;
+}
+
+Test(deployment, a_restart_does_not_change_where_a_rollback_goes)
+{
+	put_versions(VERSION(1, Define, Complete, CPU(1)) VERSION(2, Define, Complete, CPU(2))
+			     VERSION(3, Restart, Complete, RESTARTED(2, 3))
+				     VERSION(4, Restart, Pending, RESTARTED(2, 4)),
+		0);
+	cr_assert_eq(roll_back(), 1);
+	put_versions(VERSION(1, Define, Complete, CPU(1))
+			     VERSION(2, Restart, Complete, RESTARTED(1, 2)),
+		0);
+	cr_assert_eq(roll_back(), 0);
+	put_versions(VERSION(1, Define, Complete, CPU(1)) VERSION(2, Define, Complete, CPU(2))
+			     VERSION(3, Restart, Failed, RESTARTED(2, 3))
+				     VERSION(4, Revert, Complete, CPU(2)),
+		0);
+	cr_assert_eq(roll_back(), 1);
+}
+
+Test(deployment, other_contents_make_another_version_also_by_a_restart)
+{
+	put_versions(VERSION(1, Define, Complete, WITH_FILE(1, 1))
+			     VERSION(2, Inputs, Complete, NEW_CONTENT WITH_FILE(1, 2))
+				     VERSION(3, Restart, Complete, WITH_FILE(1, 3))
+					     VERSION(4, Restart, Pending, WITH_FILE(1, 4)),
+		3);
+	cr_assert_eq(roll_back(), 1);
+	put_versions(VERSION(1, Define, Complete, WITH_FILE(1, 1))
+			     VERSION(2, Inputs, Complete, NEW_CONTENT WITH_FILE(1, 2)) VERSION(
+				     3, Rollback, Complete, NEW_CONTENT WITH_FILE(1, 1))
+				     VERSION(4, Restart, Complete, NEW_CONTENT WITH_FILE(1, 4)),
+		4);
+	cr_assert_eq(roll_back(), 3);
+}
+
+Test(deployment, a_rollback_after_a_revert_stays_there)
+{
+	static const char list[] = VERSION(1, Define, Complete, CPU(1))
+		VERSION(2, Define, Complete, CPU(2)) VERSION(3, Rollback, Complete, CPU(1))
+			VERSION(4, Define, Failed, CPU(3)) VERSION(5, Revert, Complete, CPU(1));
+
+	put_versions(list, 0);
+	cr_assert_eq(roll_back(), 5);
+	cr_assert_eq(roll_back(), 5);
+	put_versions(list, 0);
+	one_says(&one, blx_rollout_restart(one.client, "app", ONE_LONG_MS, &one.error), 0, "");
+	cr_assert_eq(roll_back(), 5);
+}
+
+Test(deployment, a_rollback_that_was_reverted_is_tried_again)
+{
+	put_versions(VERSION(1, Define, Complete, CPU(1)) VERSION(2, Define, Complete, CPU(2))
+			     VERSION(3, Rollback, Failed, CPU(1))
+				     VERSION(4, Revert, Complete, CPU(2)),
+		0);
+	cr_assert_eq(roll_back(), 1);
+}
+
+Test(deployment, a_second_rollback_undoes_the_first)
+{
+	put_versions(VERSION(1, Define, Complete, CPU(1)) VERSION(2, Define, Complete, CPU(2)), 0);
+	cr_assert_eq(roll_back(), 1);
+	cr_assert_eq(roll_back(), 2);
+}
+
 Test(deployment, a_version_without_a_node_fails_unless_it_is_paused)
 {
 	one_says(&one, define("app", "{'copies': 0, 'update': {'healthy_for': 0, 'deadline': 1}}"),

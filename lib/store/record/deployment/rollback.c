@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/record/deployment/rollback.h"
+
+#include "store/record/deployment/binding.h"
+#include "store/record/deployment/serial.h"
+
+/* An address belongs to the deployment, and to no copy. */
+static bool has_fields_of(const json_t *template, json_t *other)
+{
+	const char *field;
+	json_t *value;
+
+	json_object_foreach(other, field, value)
+	{
+		if (!blx__template_field_is_serial(field) && strcmp(field, "address") != 0 &&
+			!json_equal(value, json_object_get(template, field))) {
+			return false;
+		}
+	}
+	return true;
+}
+
+static bool has_same_definition(const struct blx__version *a, const struct blx__version *b)
+{
+	return has_fields_of(a->template, b->template) && has_fields_of(b->template, a->template);
+}
+
+static bool has_same_field(
+	const struct blx__version *a, const struct blx__version *b, const char *field)
+{
+	const json_t *first = json_object_get(a->template, field);
+	const json_t *second = json_object_get(b->template, field);
+
+	return first == second || json_equal(first, second);
+}
+
+/* Returns whether the version has the contents of the one before it. Until the leader has compared
+ * them, its cause tells. */
+static bool keeps_contents(
+	const struct blx__deployment *deployment, const struct blx__version *version)
+{
+	bool is_compared = version->version <= blx__binding_version(deployment);
+
+	if (version[-1].version != version->version - 1 || version->cause == BLX__CAUSE_INPUTS ||
+		!has_same_field(version, version - 1, "secrets") ||
+		!has_same_field(version, version - 1, "files")) {
+		return false;
+	}
+	return is_compared ? json_object_get(version->json, BLX__BINDING_CHANGED) == NULL
+			   : version->cause == BLX__CAUSE_RESTART;
+}
+
+/* Returns a bit for each version with the target's contents. Versions with one digest share theirs.
+ */
+static unsigned find_same_contents(const struct blx__deployment *deployment)
+{
+	const struct blx__version *versions = deployment->versions;
+	unsigned found = 1U << (deployment->versions_count - 1);
+	unsigned before = 0;
+
+	while (found != before) {
+		before = found;
+		for (size_t i = 1; i < deployment->versions_count; i++) {
+			for (size_t k = 0; k < i; k++) {
+				unsigned both = 1U << i | 1U << k;
+				bool is_same =
+					versions[i].digest == versions[k].digest ||
+					(k == i - 1 && keeps_contents(deployment, &versions[i]));
+
+				found |= is_same && (found & both) != 0 ? both : 0;
+			}
+		}
+	}
+	return found;
+}
+
+/* Returns a bit for each version that is no other one than the target for this rollback. */
+static unsigned find_equals(const struct blx__deployment *deployment, bool is_of_definition)
+{
+	const struct blx__version *target = blx__deployment_target(deployment);
+	unsigned equals = is_of_definition || !blx__version_has_sources(target)
+				  ? ~0U
+				  : find_same_contents(deployment);
+
+	for (size_t i = 0; i < deployment->versions_count; i++) {
+		if (!has_same_definition(&deployment->versions[i], target)) {
+			equals &= ~(1U << i);
+		}
+	}
+	return equals;
+}
+
+struct blx__rollback blx__rollback_choose(
+	const struct blx__deployment *deployment, bool is_of_definition)
+{
+	const struct blx__version *versions = deployment->versions;
+	unsigned equals = find_equals(deployment, is_of_definition);
+	size_t change = deployment->versions_count - 1; /* the version that has made the last one */
+	bool is_done;
+
+	while (change > 0 && (equals >> (change - 1) & 1) != 0) {
+		change--;
+	}
+	/* The revert of a failed rollback has returned to what the operator wants to leave. */
+	is_done = change > 0 && versions[change].cause == BLX__CAUSE_REVERT &&
+		  versions[change - 1].cause != BLX__CAUSE_ROLLBACK;
+	for (size_t i = deployment->versions_count; i-- > 0;) {
+		if (versions[i].state == BLX__VERSION_COMPLETE &&
+			((equals >> i & 1) != 0) == is_done) {
+			return (struct blx__rollback){&versions[i], is_done};
+		}
+	}
+	return (struct blx__rollback){NULL, false};
+}
