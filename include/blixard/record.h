@@ -134,6 +134,10 @@ enum blx_record_kind {
 	 *	restart_digest, restart_pid  the host's notes of the last restart that it began
 	 *	started_program  checksum of the delivered program that the unit was started with
 	 *	awaits_program   boolean: its host lacks the program of the definition
+	 *	started_definition  the program, command, user and env with which it has last
+	 *	                 run, as JSON; they start while the present ones cannot
+	 *	awaits_job       boolean: a job in "after" holds the definition back
+	 *	clearances          hashes of the definitions that such jobs have let start
 	 *	started_with     integer: digest of the command that the unit was started with;
 	 *	                 0: unknown. It also covers user, env, secrets, files and enforce
 	 *	inputs_digest    integer: likewise, for the contents of its secrets and files

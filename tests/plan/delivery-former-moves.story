@@ -22,3 +22,12 @@ then db runs on c as /1/run 5000 for 3 s
 when a client sets restart of db to 1
 then db runs on c as /2/run 5000 within 3 s
 then db needs no restart within 3 s
+
+# It fails over with its former command, too, while a restart waits for the program.
+when host a is back
+when 20 s pass
+when downloads of @3 on all stall
+when the record of db says program @3 command ["./new"] restart 2
+when 2 s pass
+when host c is cut off
+then db runs on a as /2/run 5000 within 60 s

@@ -35,7 +35,19 @@ then db needs no restart within 3 s
 
 # The former program does not get the command of a new definition.
 when downloads of @3 on all fail
-when the record of db says program @3 command ["./run","--new"]
+when the record of db says program @3 command ["./new"]
 when 2 s pass
 when db crashes
-then db runs nowhere for 10 s
+then db was started 6 times within 20 s
+then db runs on a as /2/run 5000 within 20 s
+
+# Nor does a restart that waits for its program keep the service down.
+then db is ready within 30 s
+when downloads of @4 on all stall
+when the record of db says program @4 restart 4
+when 2 s pass
+when db crashes
+then db was started 7 times within 30 s
+then db runs on a as /2/run 5000 within 40 s
+when downloads of @4 on all work
+then db runs on a as /4/new 5000 within 30 s

@@ -29,11 +29,9 @@ when the process of schema exits with 0
 then the copies of app are a:/v2 within 4 s
 then version 4 of app is Complete within 5 s
 
-# Nor does a copy move to a host that joins.
+# A further run holds back no version that has started, so a copy moves to a host that joins.
 when an operator deploys app with copies 2
 then the copies of app are a:/v2 a:/v2 within 5 s
 when an operator runs the job schema
 given host b
-then the copies of app are a:/v2 a:/v2 for 20 s
-when the process of schema exits with 0
 then the copies of app are a:/v2 b:/v2 within 15 s

@@ -159,6 +159,11 @@
 /* The first version whose members report how fast their disks are: group/io/disk_speed.h. */
 #define BLX__FORMAT_DISK_SPEED 7
 
+/* Records have clearances (store/record/service/clearance.h), and runs and services keep what they
+ * ran.
+ */
+#define BLX__FORMAT_CLEARANCES 7
+
 /* The first version whose members report links that lose packets. */
 #define BLX__FORMAT_LINK_FAULTS 7
 

@@ -66,6 +66,7 @@ static json_t *run_json(const struct status *status, const struct blx__run *run)
 
 	(void)json_object_del(json, "ending");
 	(void)json_object_del(json, "retries_left");
+	(void)json_object_del(json, "definition");
 	if (json_object_set_new(json, "detail", json_string(detail_of(status, run))) != 0 ||
 		(!has_status && json_object_set_new(json, "exit_status", json_null()) != 0)) {
 		json_decref(json);
@@ -119,6 +120,24 @@ static int add_failed_nodes(const struct blx__service *service, json_t *json)
 	return rv;
 }
 
+/* Without the right to read the service, the latest run counts. Returns 0, or -1 if out of memory.
+ */
+static int add_definition_run(const struct status *status, json_t *json)
+{
+	const struct blx__job *job = &status->job;
+	int64_t number = job->last_run;
+
+	if (job->calendar[0] != '\0') {
+		return 0;
+	}
+	if (blx__service_is_job(&status->service)) {
+		const struct blx__run *run = blx__job_definition_run(job, &status->service);
+
+		number = run != NULL ? run->number : 0;
+	}
+	return json_object_set_new(json, "definition_run", json_integer(number));
+}
+
 /* Appends the description of status->job. A list does without a further read for each job. */
 static int describe(struct status *status, bool is_listed, json_t *all, blx_error *error)
 {
@@ -132,7 +151,8 @@ static int describe(struct status *status, bool is_listed, json_t *all, blx_erro
 	}
 	json = job_json(status);
 	if (json_array_append_new(all, json) != 0 ||
-		(!is_listed && add_failed_nodes(&status->service, json) != 0)) {
+		(!is_listed && (add_failed_nodes(&status->service, json) != 0 ||
+				       add_definition_run(status, json) != 0))) {
 		return no_memory(error);
 	}
 	return 0;

@@ -150,6 +150,7 @@ void blx__service_set_wanted(struct blx__service *service, int wanted)
 	if (wanted == BLX_SERVICE_STOPPED) {
 		memset(service->prefer, 0,
 			sizeof service->prefer); /* of a start that never happened */
+		memset(service->started_definition, 0, sizeof service->started_definition);
 		return;
 	}
 	blx__service_forgive(service);

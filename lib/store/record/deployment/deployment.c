@@ -11,6 +11,7 @@
 #include "store/record/service/address.h"
 #include "store/record/service/definition.h"
 #include "store/record/service/driver_name.h"
+#include "store/record/service/clearance.h"
 #include "store/record/table/defined.h"
 #include "store/record/table/label.h"
 #include "store/record/cluster/settings.h"
@@ -153,6 +154,28 @@ static int64_t digest_of(const char *text)
 	return (int64_t)(blx__shard_hash(text, strlen(text)) >> 12) | 1;
 }
 
+/* Only clearances need it, so other templates do not pay for it. */
+static int read_definition_digest(struct blx__version *version, blx_error *error)
+{
+	BLX__CLEANUP_FREE char *text = NULL;
+	json_t *rest;
+
+	if (json_object_get(version->template, "after") == NULL) {
+		return 0;
+	}
+	rest = json_copy(version->template);
+	if (json_object_size(rest) == json_object_size(version->template)) {
+		blx__template_drop_serials(rest);
+		text = text_for_copies(rest, NULL);
+	}
+	json_decref(rest);
+	if (text == NULL) {
+		return no_memory(error);
+	}
+	version->definition = digest_of(text);
+	return 0;
+}
+
 static int read_version(json_t *json, struct blx__version *to, blx_error *error)
 {
 	json_t *template = json_object_get(json, "template");
@@ -178,7 +201,7 @@ static int read_version(json_t *json, struct blx__version *to, blx_error *error)
 	to->json = json;
 	to->template = template;
 	to->digest = digest_of(text);
-	return 0;
+	return read_definition_digest(to, error);
 }
 
 static int read_versions(const json_t *list, struct blx__deployment *to, blx_error *error)
@@ -242,6 +265,7 @@ int blx__deployment_read(json_t *root, struct blx__deployment *ret_deployment, b
 		rv = blx__error_set(error, BLX_EINVAL, "\"wanted\" must be Running or Stopped");
 	}
 	to->root = root;
+	blx__deployment_read_clearances(to);
 	if (rv != 0) {
 		blx__deployment_finish(to);
 	}

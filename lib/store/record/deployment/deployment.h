@@ -73,7 +73,8 @@ struct blx__version {
 	char detail[BLX__DETAIL_MAX]; /* why it has failed */
 	json_t *json;                 /* borrowed from the record, like the next */
 	json_t *template;
-	int64_t digest; /* of the template without its address (vip.h); never 0 */
+	int64_t digest;     /* of the template without its address (vip.h); never 0 */
+	int64_t definition; /* likewise without its serials (serial.h); 0: it has no "after" */
 };
 
 /* What keeps the leader from continuing. */
@@ -101,6 +102,7 @@ struct blx__deployment {
 	struct blx__update update;
 	struct blx__version versions[BLX__VERSIONS_MAX]; /* oldest first */
 	size_t versions_count;                           /* at least 1 */
+	struct blx__clearances clearances;               /* service/clearance.h */
 };
 
 /* Returns whether the cluster version allows deployments. */

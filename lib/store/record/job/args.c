@@ -10,7 +10,7 @@
 #include <string.h>
 
 /* Of an ended run in JSON, without the contents of its strings. */
-#define RUN_BYTES  320
+#define RUN_BYTES  344
 
 #define FILES_WORD "${" BLX__FILES_VARIABLE "}"
 

@@ -2,11 +2,13 @@
 #include "store/record/job/job.h"
 
 #include "core/base/assert.h"
+#include "core/base/crc32c.h"
 #include "core/base/format.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "store/kv/path.h"
 #include "store/record/job/args.h"
+#include "store/record/service/definition.h"
 #include "store/record/table/label.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/table/types_impl.h"
@@ -41,6 +43,7 @@ static const struct blx__field run_fields[] = {
 	{INTEGER(struct blx__run, retries_left, 0, BLX__JOB_RETRIES_MAX),
 		.since = BLX__FORMAT_RUN_ARGS},
 	{TIME(struct blx__run, retry_at), .since = BLX__FORMAT_RUN_ARGS},
+	{COUNTER(struct blx__run, definition), .since = BLX__FORMAT_CLEARANCES},
 };
 
 const struct blx__record blx__run_record = PART("a run", struct blx__run, run_fields);
@@ -277,6 +280,41 @@ static size_t standing_failure(const struct blx__job *job)
 bool blx__job_is_failing(const struct blx__job *job)
 {
 	return standing_failure(job) < job->runs_count;
+}
+
+/* started_with is as in the service; 0: the present definition. */
+static int64_t digest_of(const struct blx__service *service, int64_t started_with)
+{
+	int64_t command = started_with != 0 ? started_with : blx__service_command_digest(service);
+
+	return 1 + (int64_t)blx__crc32c((uint32_t)command, service->unit, strlen(service->unit));
+}
+
+int64_t blx__run_definition(const struct blx__run *run, const struct blx__service *service)
+{
+	return digest_of(service, run->state == BLX__RUN_RUNNING ? service->started_with : 0);
+}
+
+const struct blx__run *blx__job_definition_run(
+	const struct blx__job *job, const struct blx__service *service)
+{
+	int64_t present = digest_of(service, 0);
+
+	for (size_t i = job->runs_count; i-- > 0;) {
+		const struct blx__run *run = &job->runs[i];
+
+		if (!blx__run_has_ended(run) || run->definition == present) {
+			return run;
+		}
+		/* Below cluster version 7 a run has no digest, but the service has that of the
+		 * last one. A run that was stopped in the queue has none either. */
+		if (run->definition == 0 && i + 1 == job->runs_count &&
+			(run->state != BLX__RUN_SUCCEEDED ||
+				digest_of(service, service->started_with) == present)) {
+			return run;
+		}
+	}
+	return NULL;
 }
 
 /* The failure is kept in addition to the history, because a run that has just ended must stay for

@@ -53,6 +53,7 @@ struct blx__run {
 	int64_t retried;               /* attempts before the current one */
 	int64_t retries_left;          /* attempts that may follow it */
 	int64_t retry_at;    /* when the current one is due; 0: its service was told to run */
+	int64_t definition;  /* of an ended run: blx__run_definition(); 0: not known */
 	bool has_just_ended; /* in the change that is being made; it is not stored */
 };
 
@@ -125,6 +126,15 @@ static inline bool blx__run_has_ended(const struct blx__run *run)
 
 /* Returns whether a run has failed, has timed out or was lost, and no later one has succeeded. */
 bool blx__job_is_failing(const struct blx__job *job);
+
+/* Returns the digest of the definition that a run has executed, if it ends now. service is that of
+ * the job. A run that has not begun counts as one of the present definition. */
+int64_t blx__run_definition(const struct blx__run *run, const struct blx__service *service);
+
+/* Returns the latest run of the job's present definition; NULL: the history has none. A run that
+ * has not ended counts as one, because its outcome is awaited either way. */
+const struct blx__run *blx__job_definition_run(
+	const struct blx__job *job, const struct blx__service *service);
 
 /* These return NULL if there is no such run. */
 struct blx__run *blx__job_active(struct blx__job *job); /* Starting or Running */

@@ -6,6 +6,7 @@
 #include "store/kv/path.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/label.h"
+#include "store/record/service/former.h"
 #include "store/record/service/on_node.h"
 #include "store/record/table/same.h"
 #include "store/record/table/structs.h"
@@ -77,6 +78,23 @@ static bool data_ok(
 			       : after->data_nodes_count == 1 && blx__data_is_current(after, node));
 }
 
+/* Another host may start the former definition, so a host can only copy the present one there. */
+static int check_former(
+	const struct blx__service *before, const struct blx__service *after, bool *ret_ok)
+{
+	char present[BLX__FORMER_SIZE];
+
+	if (after->started_definition[0] == '\0' ||
+		strcmp(before->started_definition, after->started_definition) == 0) {
+		return 0;
+	}
+	if (blx__former_encode(before, present) != 0) {
+		return BLX_ENOMEM;
+	}
+	*ret_ok = strcmp(present, after->started_definition) == 0;
+	return 0;
+}
+
 static bool service_ok(
 	const struct blx__service *before, const struct blx__service *after, const char *node)
 {
@@ -129,6 +147,9 @@ static int compare(int kind, const struct blx__item *old_item, const struct blx_
 			  : kind == BLX_RECORD_VM
 				  ? vm_ok((void *)before, (void *)after, node)
 				  : migration_ok((void *)before, (void *)after, node));
+	if (*ret_ok && kind == BLX_RECORD_SERVICE) {
+		rv = check_former((void *)before, (void *)after, ret_ok);
+	}
 	if (before != NULL) {
 		blx__free(*(char **)(before + record->extra_at));
 		blx__free(*(char **)(after + record->extra_at));

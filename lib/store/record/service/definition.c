@@ -4,6 +4,7 @@
 #include "core/base/crc32c.h"
 #include "store/record/table/fields.h"
 #include "store/record/input/inputs.h"
+#include "store/record/service/former.h"
 #include "store/record/service/program.h"
 #include "store/record/table/words.h"
 
@@ -111,7 +112,13 @@ bool blx__service_has_former_program(struct blx__service *service)
 
 	if (!blx__service_has_program(service) || service->started_program[0] == '\0' ||
 		strcmp(service->started_program, defined.sha256) == 0 ||
-		blx__service_is_job(service) || service->restart > service->restarted) {
+		blx__service_is_job(service)) {
+		return false;
+	}
+	if (service->started_definition[0] != '\0') {
+		return blx__former_has_program(service, service->started_program);
+	}
+	if (service->restart > service->restarted) {
 		return false;
 	}
 	memcpy(service->program.sha256, service->started_program, sizeof defined.sha256);

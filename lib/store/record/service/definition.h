@@ -27,9 +27,9 @@ bool blx__service_has_new_stop_timeout(const struct blx__service *service);
  * timeout than the current ones. A restart applies them. */
 bool blx__service_is_restart_pending(const struct blx__service *service);
 
-/* Returns whether the last start had another program, and otherwise this very definition. That
- * program may then stand in for one that the hosts lack. A restart asks for the new program, and so
- * does each run of a job. The record is the same afterwards. */
+/* Returns whether the last start had another program, which may stand in for one that the hosts
+ * lack. Without a former definition (former.h), all else must be as it was, and no restart be due.
+ * The record is the same afterwards. */
 bool blx__service_has_former_program(struct blx__service *service);
 
 #endif

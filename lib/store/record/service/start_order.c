@@ -62,18 +62,37 @@ static enum blx__dependency state_of(
 }
 
 /* Neither a run by the calendar nor its failure may keep a service from failing over. */
-static enum blx__dependency state_of_job(const struct blx__job *job)
+static enum blx__dependency state_of_calendar(const struct blx__job *job)
 {
-	const struct blx__run *last = job->runs_count > 0 ? &job->runs[job->runs_count - 1] : NULL;
-
-	if (job->calendar[0] != '\0' && job->succeeded_at != 0) {
+	if (job->succeeded_at != 0) {
 		return BLX__DEPENDENCY_READY;
 	}
-	if (last == NULL || !blx__run_has_ended(last)) {
+	return job->runs_count > 0 && blx__run_has_ended(&job->runs[job->runs_count - 1])
+		       ? BLX__DEPENDENCY_CALENDAR_FAILED
+		       : BLX__DEPENDENCY_CALENDAR_PENDING;
+}
+
+/* A sharded service may reach the replica later than its job. */
+static enum blx__dependency state_of_job(
+	const struct blx__tree *tree, const char *name, const struct blx__job *job)
+{
+	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
+	const struct blx__run *run;
+
+	if (job->runs_count == 0 ||
+		!decode(BLX_RECORD_SERVICE, blx__tree_child(tree, SERVICES_DIR, name), service)) {
 		return BLX__DEPENDENCY_JOB_PENDING;
 	}
-	return last->state == BLX__RUN_SUCCEEDED ? BLX__DEPENDENCY_READY
-						 : BLX__DEPENDENCY_JOB_FAILED;
+	blx__free(service->extra);
+	run = blx__job_definition_run(job, service);
+	if (run == NULL) {
+		return BLX__DEPENDENCY_JOB_OUTDATED;
+	}
+	if (!blx__run_has_ended(run)) {
+		return BLX__DEPENDENCY_JOB_PENDING;
+	}
+	return run->state == BLX__RUN_SUCCEEDED ? BLX__DEPENDENCY_JOB_SUCCEEDED
+						: BLX__DEPENDENCY_JOB_FAILED;
 }
 
 static enum blx__dependency state_of_instances(const struct blx__tree *tree, const char *name)
@@ -113,7 +132,7 @@ enum blx__dependency blx__dependency_state(const struct blx__tree *tree, const c
 		return BLX__DEPENDENCY_NOT_READY;
 	}
 	blx__free(job->extra);
-	return state_of_job(job);
+	return job->calendar[0] != '\0' ? state_of_calendar(job) : state_of_job(tree, name, job);
 }
 
 void blx__dependency_explain(const char *name, enum blx__dependency state, char *text, size_t size)
@@ -122,9 +141,12 @@ void blx__dependency_explain(const char *name, enum blx__dependency state, char 
 		[BLX__DEPENDENCY_STOPPED] = "is stopped",
 		[BLX__DEPENDENCY_JOB_FAILED] = "is a job whose last run has not succeeded",
 		[BLX__DEPENDENCY_JOB_PENDING] = "is a job that has yet to succeed",
+		[BLX__DEPENDENCY_JOB_OUTDATED] = "is a job whose present definition has not run",
+		[BLX__DEPENDENCY_CALENDAR_FAILED] = "is a job whose last run has not succeeded",
+		[BLX__DEPENDENCY_CALENDAR_PENDING] = "is a job that has yet to succeed",
 		[BLX__DEPENDENCY_NOT_READY] = "is not ready"};
 
-	PRE(state != BLX__DEPENDENCY_READY);
+	PRE(!blx__dependency_is_met(state));
 
 	(void)snprintf(text, size, "waits for %.63s, which %s", name, texts[state]);
 }

@@ -18,15 +18,30 @@
 enum blx__dependency {
 	BLX__DEPENDENCY_ABSENT,
 	BLX__DEPENDENCY_STOPPED,
-	BLX__DEPENDENCY_JOB_FAILED,
+	BLX__DEPENDENCY_JOB_FAILED,   /* of a job without a calendar, like the next two */
+	BLX__DEPENDENCY_JOB_OUTDATED, /* only other definitions of it have run */
 	BLX__DEPENDENCY_JOB_PENDING,
+	BLX__DEPENDENCY_CALENDAR_FAILED, /* of a job with a calendar, like the next */
+	BLX__DEPENDENCY_CALENDAR_PENDING,
 	BLX__DEPENDENCY_NOT_READY, /* also if memory is lacking */
-	BLX__DEPENDENCY_READY
+	BLX__DEPENDENCY_READY,
+	BLX__DEPENDENCY_JOB_SUCCEEDED /* of a job without a calendar */
 };
 
+static inline bool blx__dependency_is_met(enum blx__dependency state)
+{
+	return state >= BLX__DEPENDENCY_READY;
+}
+
+/* Returns whether it is a job that holds back the definitions without a clearance (clearance.h). */
+static inline bool blx__dependency_is_barring(enum blx__dependency state)
+{
+	return state >= BLX__DEPENDENCY_JOB_FAILED && state <= BLX__DEPENDENCY_JOB_PENDING;
+}
+
 /* Returns the state of the service with that name, or the best among the copies of that deployment.
- * One whose node is not Healthy is not ready: its record may be outdated. A job is ready if its
- * latest run has succeeded; with a calendar, if any run has. */
+ * One whose node is not Healthy is not ready: its record may be outdated. A job is ready if the
+ * latest run of its present definition has succeeded; with a calendar, if any run has. */
 enum blx__dependency blx__dependency_state(const struct blx__tree *tree, const char *name);
 
 /* Says why a start waits for that name, which is not ready. */

@@ -111,6 +111,16 @@ struct blx__program {
 	char url[512];   /* that has the package; empty: only hosts have it */
 };
 
+#define BLX__CLEARANCES_MAX 64
+#define BLX__CLEARANCE_SIZE 9
+
+/* The definitions that the jobs in "after" have let start (service/clearance.h), oldest first. */
+struct blx__clearances {
+	char list[BLX__CLEARANCES_MAX]
+		 [BLX__CLEARANCE_SIZE]; /* first, because the table points here */
+	size_t count;
+};
+
 #define BLX__PARTS_MAX      4
 #define BLX__DATA_NODES_MAX 8
 
@@ -237,6 +247,11 @@ struct blx__service {
 	struct blx__program program;
 	int awaits_program;       /* 1: its owner reports that it lacks that program */
 	char started_program[65]; /* the SHA-256 of the program that its owner started last */
+	/* The fields that its owner started it with (service/former.h), as JSON; empty: not kept.
+	 */
+	char started_definition[BLX__ENV_SIZE];
+	int awaits_job; /* 1: its owner reports that a job holds the definition back */
+	struct blx__clearances clearances; /* written by its owner */
 
 	/* Its data (service/data.h). */
 	struct blx__data data;

@@ -90,6 +90,7 @@ struct blx__agent_wish {
 	uint32_t ports_digest; /* service/ports.h */
 	bool has_after;
 	bool said_awaits_program;
+	bool said_awaits_job;
 	bool has_companions; /* other services start on its host, and may bring its program */
 	bool said_awaits_dependency;
 	bool said_upgrading; /* an upgrade has stopped the unit */
@@ -245,6 +246,9 @@ struct blx__agent_view {
 	/* Its delivered program. */
 	bool lacks_program;
 	const blx_error *program_error; /* why the host cannot get it; NULL: it may still come */
+	bool is_barred;                 /* a job holds the definition back (service/clearance.h) */
+	bool has_former;  /* the definition cannot start, and a start gets the former one */
+	bool is_hopeless; /* that job has failed, or the host cannot get the defined program */
 
 	/* Its driver. */
 	enum blx__residue residue;

@@ -135,7 +135,8 @@ static void on_start_sent(struct blx__lifecycle *state, const struct blx__lifecy
 
 	state->start.verb = event->sent.verb;
 	state->start.epoch = wish->epoch;
-	state->start.restart = only_binds ? wish->restarted : wish->restart;
+	state->start.restart =
+		only_binds || event->sent.is_former ? wish->restarted : wish->restart;
 	state->start.stays = wish->stays;
 	state->noted_restart = only_binds ? state->noted_restart : 0;
 	state->end = BLX__END_OWN;
@@ -466,16 +467,19 @@ static void note_retry(struct blx__lifecycle *state, const struct blx__poll *pol
 	}
 }
 
-/* A unit that is down has no process to supervise, so its start waits for the program instead. */
+/* A unit that is down has no process to supervise, so its start waits for the program instead,
+ * unless the former definition can start. */
 static enum blx__restart_wait restart_wait_of(const struct blx__poll *poll)
 {
-	if (poll->view->defers_restart) {
+	const struct blx__agent_view *view = poll->view;
+	bool waits = view->has_former ||
+		     ((view->lacks_program || view->is_barred) && !blx__unit_is_down(poll->status));
+
+	if (view->defers_restart) {
 		return BLX__RESTART_WAITS_FOR_LEADER;
 	}
-	return poll->view->lacks_program && blx__poll_is_restart_due(poll) &&
-			       !blx__unit_is_down(poll->status)
-		       ? BLX__RESTART_WAITS_FOR_PROGRAM
-		       : BLX__RESTART_WAITS_NOT;
+	return waits && blx__poll_is_restart_due(poll) ? BLX__RESTART_WAITS_FOR_PROGRAM
+						       : BLX__RESTART_WAITS_NOT;
 }
 
 static enum blx__condition first_awaited(

@@ -136,6 +136,7 @@ struct blx__lifecycle_event {
 			bool has_address;  /* a start adds a floating address */
 			bool is_covered;   /* a start has a lease that counts for the service */
 			bool is_receiving; /* a stop overtakes the driver's start for a migration */
+			bool is_former; /* a start has the former definition, so it is no restart */
 		} sent;
 		struct {
 			const blx_error *error; /* of a report: only the code */

@@ -10,7 +10,7 @@
 enum blx__restart_wait {
 	BLX__RESTART_WAITS_NOT,
 	BLX__RESTART_WAITS_FOR_LEADER,
-	BLX__RESTART_WAITS_FOR_PROGRAM,
+	BLX__RESTART_WAITS_FOR_PROGRAM, /* or for a job that holds it back */
 };
 
 /* All pointers are borrowed. */

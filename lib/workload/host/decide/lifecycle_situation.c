@@ -65,7 +65,7 @@ static bool is_noted(const struct blx__poll *poll)
 		(blx__poll_is_retry(poll) && wish->seen == BLX_SERVICE_FAILED)) {
 		return true;
 	}
-	return !wish->said_awaits_program &&
+	return !wish->said_awaits_program && !wish->said_awaits_job &&
 	       (digest == wish->restart_digest || !blx__poll_is_restart_due(poll));
 }
 
@@ -80,6 +80,15 @@ static bool is_ordered(const struct blx__poll *poll)
 {
 	return !poll->view->awaits_dependency ||
 	       !blx__agent_start_may_wait(poll->wish, poll->status);
+}
+
+/* A start that may wait for its "after" does that instead, and says so. */
+static bool is_delivered(const struct blx__poll *poll)
+{
+	const struct blx__agent_view *view = poll->view;
+
+	return !view->lacks_program && (!view->is_barred || view->has_former ||
+					       blx__agent_start_may_wait(poll->wish, poll->status));
 }
 
 static uint32_t bit_if(enum blx__condition condition, bool holds)
@@ -98,7 +107,7 @@ uint32_t blx__poll_conditions(const struct blx__poll *poll)
 	return bit_if(BLX__IF_MAY_START,
 		       is_allowed && !view->bars_start && now_ns >= state->retry_ns) |
 	       bit_if(BLX__IF_MAY_STOP, is_allowed && now_ns >= state->stop_again_ns) |
-	       bit_if(BLX__IF_DELIVERED, !view->lacks_program) |
+	       bit_if(BLX__IF_DELIVERED, is_delivered(poll)) |
 	       bit_if(BLX__IF_UPGRADED, is_upgraded(poll)) |
 	       bit_if(BLX__IF_IN_TURN, !view->awaits_dependents) |
 	       bit_if(BLX__IF_EXTENDED, !view->awaits_timeout) |
@@ -183,14 +192,14 @@ static enum blx__goal goal_of_service(const struct blx__poll *poll)
 	if (blx__poll_is_restart_due(poll)) {
 		return BLX__GOAL_RESTART;
 	}
-	if (awaits_program && poll->view->program_error != NULL &&
+	if (awaits_program && (poll->view->program_error != NULL || poll->view->is_hopeless) &&
 		poll->view->lease == BLX__HOST_LEASE_VALID && !blx__poll_is_calling(poll)) {
 		return BLX__GOAL_REFUSE;
 	}
 	if (wish->is_suspended && !is_start_pending(wish) && !blx__poll_is_restart_open(poll)) {
 		return BLX__GOAL_MAINTAIN;
 	}
-	return awaits_program ? BLX__GOAL_FETCH : BLX__GOAL_RUN;
+	return awaits_program && !poll->view->has_former ? BLX__GOAL_FETCH : BLX__GOAL_RUN;
 }
 
 static enum blx__goal goal_of(const struct blx__poll *poll)

@@ -15,12 +15,12 @@
 
 /* What the cluster wants of this host. */
 enum blx__goal {
-	BLX__GOAL_RUN,      /* the host owns the service, which is to run */
-	BLX__GOAL_RESTART,  /* likewise, and an operator's restart is still to be done. The host
-			     * has its program, or the unit is down */
-	BLX__GOAL_FETCH,    /* likewise, but the program is missing, and the unit is not down */
-	BLX__GOAL_REFUSE,   /* likewise, and the host cannot get the program. The lease is valid,
-			     * and no call is in flight. Also in maintenance */
+	BLX__GOAL_RUN,     /* the host owns the service, which is to run */
+	BLX__GOAL_RESTART, /* likewise, and an operator's restart is still to be done. The host
+			    * has its program, or the unit is down */
+	BLX__GOAL_FETCH,  /* likewise, but it awaits a program or a job, and the unit is not down */
+	BLX__GOAL_REFUSE, /* likewise, and the wait is in vain. The lease is valid,
+			   * and no call is in flight. Also in maintenance */
 	BLX__GOAL_MAINTAIN, /* the service is to run, but in maintenance, and no start is
 			     * requested, nor a restart that has its program */
 	BLX__GOAL_DEFER,    /* the service is to run, but the leader must first accept a new stop
@@ -113,7 +113,7 @@ enum blx__recorded {
 enum blx__condition {
 	BLX__IF_MAY_START, /* the back-off is over, and neither the allow list nor the data forbid
 			    * a start. The copy of a VM also needs a valid lease */
-	BLX__IF_DELIVERED, /* the host has the delivered program, or the service has none */
+	BLX__IF_DELIVERED, /* the host has a definition that it can start, with its program */
 	BLX__IF_MAY_STOP,  /* the last stop has ended 0.5 s ago, and the allow list has the unit */
 	BLX__IF_UPGRADED,  /* no upgrade has stopped the unit, or the package manager has finished,
 			    * or 30 min have passed, or an operator asks for a restart */
@@ -134,7 +134,8 @@ enum blx__condition {
 	BLX__IF_NOTED,     /* no restart is requested, or the record shows it: it awaits no
 			    * program, and has the process that is to be replaced. The host writes
 			    * that first, so that a restarted member does not repeat the restart */
-	BLX__IF_ORDERED,   /* each service in its "after" is ready. Only a unit that is down, or a
+	BLX__IF_ORDERED,   /* each service in its "after" is ready, or is a job that has cleared
+			    * the definition. Only a unit that is down, or a
 			    * VM that is not up, waits for that, and not in a migration. The
 			    * host reports which service it waits for */
 	BLX__IF_NUMBERED,  /* the record has numbers for the "auto" ports that the process can
@@ -159,7 +160,7 @@ enum blx__action {
 	BLX__DO_REPORT_CRASH,   /* report Failed, and that systemd restarts the unit */
 	BLX__DO_REPORT_CHECK,   /* report Failed, with the cause from the check */
 	BLX__DO_REPORT_LEFT,    /* remove this host from the record */
-	BLX__DO_REFUSE,         /* answer the restart with the error of its program */
+	BLX__DO_REFUSE,         /* answer the restart with the error of its program or job */
 	BLX__DO_FORGIVE,        /* halve the count of failures */
 	BLX__DO_CLAIM,          /* claim the job's run in the record */
 	BLX__DO_DECLINE,        /* report Failed and leave the run unclaimed, so that it can move */

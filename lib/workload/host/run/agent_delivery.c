@@ -4,8 +4,12 @@
 
 #include "core/base/mem.h"
 #include "store/record/service/definition.h"
+#include "store/record/service/former.h"
 #include "store/record/service/outcome.h"
+#include "store/record/service/clearance.h"
 #include "store/record/service/program.h"
+#include "store/record/table/owned.h"
+#include "workload/host/run/agent_record.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -18,6 +22,14 @@ static bool is_given_with_former(const struct blx__service *service)
 			: NULL;
 
 	return copy != NULL && blx__service_has_former_program(copy);
+}
+
+static bool is_unkept(const struct blx__service *service)
+{
+	char present[BLX__FORMER_SIZE];
+
+	return blx__former_encode(service, present) == 0 &&
+	       strcmp(present, service->started_definition) != 0;
 }
 
 void blx__agent_delivery_take(struct blx__agent_entry *entry, const struct blx__service *service)
@@ -39,6 +51,8 @@ void blx__agent_delivery_take(struct blx__agent_entry *entry, const struct blx__
 			sizeof delivery->started);
 	}
 	delivery->is_unwritten = strcmp(delivery->started, service->started_program) != 0;
+	delivery->is_recorded = service->started_definition[0] != '\0';
+	delivery->is_unkept = entry->wish.owned && is_unkept(service);
 }
 
 void blx__agent_delivery_start(struct blx__agent_entry *entry, const char *sha256)
@@ -50,7 +64,7 @@ void blx__agent_delivery_start(struct blx__agent_entry *entry, const char *sha25
 	(void)snprintf(delivery->started, sizeof delivery->started, "%.64s", sha256);
 }
 
-/* ---- the former program ------------------------------------------------------------ */
+/* ---- the former definition --------------------------------------------------------- */
 
 static int program_state(const struct blx__agent_entry *entry, const char *sha256)
 {
@@ -59,61 +73,97 @@ static int program_state(const struct blx__agent_entry *entry, const char *sha25
 	return blx__agent_program_state(entry->agent, sha256, &error);
 }
 
-/* A restart asks for the new program, and so does each run of a job. */
-bool blx__agent_delivery_has_former(const struct blx__agent_entry *entry)
+bool blx__agent_has_started_definition(const struct blx__agent_entry *entry)
+{
+	const struct blx__agent_wish *wish = &entry->wish;
+
+	if (entry->started_with != 0) {
+		return entry->started_with == wish->command;
+	}
+	return wish->here && wish->seen == BLX_SERVICE_RUNNING &&
+	       (wish->started_with == 0 || wish->started_with == wish->command);
+}
+
+/* Without a former definition in the record, the program of the last start may stand in for a
+ * missing one. A restart asks for the new program, and so does each run of a job. */
+static bool has_former_program(const struct blx__agent_entry *entry)
 {
 	const struct blx__agent_delivery *delivery = &entry->delivery;
 
-	return entry->wish.owned && entry->wish.job_state == BLX__JOB_NONE &&
+	return entry->wish.job_state == BLX__JOB_NONE &&
 	       entry->wish.restart <= entry->wish.restarted && delivery->started[0] != '\0' &&
-	       delivery->defined[0] != '\0' && strcmp(delivery->started, delivery->defined) != 0 &&
-	       program_state(entry, delivery->defined) != BLX__DELIVERY_PRESENT;
+	       delivery->defined[0] != '\0' && strcmp(delivery->started, delivery->defined) != 0;
 }
 
-/* Returns whether that gives the definition of the last start. If not, the service stays as it is:
- * a program must not get the command or the variables of another version. */
+/* False: there is none. A program must not get the command or the variables of another version. */
 static bool put_former(const struct blx__agent_entry *entry, struct blx__service *service)
 {
 	int64_t started = entry->started_with != 0 ? entry->started_with : entry->wish.started_with;
-	struct blx__program defined = service->program;
 
-	memcpy(service->program.sha256, entry->delivery.started, sizeof service->program.sha256);
-	if (blx__service_command_digest(service) != started) {
-		service->program = defined;
-		return false;
+	if (entry->delivery.is_recorded) {
+		return blx__former_restore(service);
 	}
-	return true;
+	memcpy(service->program.sha256, entry->delivery.started, sizeof service->program.sha256);
+	return blx__service_command_digest(service) == started;
 }
 
-void blx__agent_delivery_choose(const struct blx__agent_entry *entry, struct blx__service *service)
+/* Returns the enum blx__delivery_state of the former definition's program; -1: not known yet. */
+static int state_of_former(const struct blx__agent_entry *entry, const struct blx__tree *tree)
 {
-	if (blx__agent_delivery_has_former(entry)) {
-		(void)put_former(entry, service);
+	BLX__CLEANUP_RECORD struct blx__service *service = NULL;
+
+	if (!entry->wish.owned || !(entry->delivery.is_recorded || has_former_program(entry))) {
+		return BLX__DELIVERY_UNNEEDED;
 	}
+	service = blx__agent_read(entry, tree);
+	if (service == NULL) {
+		return -1;
+	}
+	if (!put_former(entry, service)) {
+		return BLX__DELIVERY_UNNEEDED;
+	}
+	return blx__service_has_program(service) ? program_state(entry, service->program.sha256)
+						 : BLX__DELIVERY_PRESENT;
+}
+
+bool blx__agent_delivery_choose(const struct blx__agent_entry *entry, struct blx__service *service)
+{
+	return !entry->delivery.uses_former || put_former(entry, service);
 }
 
 /* ---- polls and reports ------------------------------------------------------------- */
 
 void blx__agent_delivery_observe(
-	struct blx__agent_entry *entry, struct blx__service *service, struct blx__agent_view *view)
+	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view)
 {
 	struct blx__agent_delivery *delivery = &entry->delivery;
-	int former = BLX__DELIVERY_UNNEEDED; /* its state; -1: not known yet */
+	const blx_error *error = NULL;
+	int defined = delivery->defined[0] != '\0'
+			      ? blx__agent_program_state(entry->agent, delivery->defined, &error)
+			      : BLX__DELIVERY_PRESENT;
+	bool is_missing = defined != BLX__DELIVERY_PRESENT;
+	int former =
+		view->is_barred || (is_missing && defined >= 0) ? state_of_former(entry, tree) : -1;
 
-	if (blx__agent_delivery_has_former(entry) && service == NULL) {
-		former = -1;
-	} else if (blx__agent_delivery_has_former(entry) && put_former(entry, service)) {
-		former = program_state(entry, delivery->started);
-	}
-	view->lacks_program = delivery->defined[0] != '\0' && former != BLX__DELIVERY_PRESENT &&
-			      blx__agent_program_state(entry->agent, delivery->defined,
-				      &view->program_error) != BLX__DELIVERY_PRESENT;
-	view->defers_restart = view->defers_restart && !view->lacks_program;
+	delivery->uses_former = former == BLX__DELIVERY_PRESENT;
+	view->has_former = delivery->uses_former;
+	view->lacks_program = is_missing && !view->has_former;
+	view->program_error = view->lacks_program ? error : NULL;
+	view->is_hopeless = view->is_hopeless || error != NULL;
+	view->defers_restart = view->defers_restart && !is_missing && !view->is_barred;
 	/* Nothing runs the former program any more, so the leader may look for another host. */
 	if (view->lacks_program && former >= 0 && entry->wish.owned && !entry->start.busy &&
 		blx__unit_is_down(view->status)) {
 		blx__agent_delivery_start(entry, "");
 	}
+}
+
+/* seen is as the record has it, or is about to. */
+static bool is_to_keep(const struct blx__agent_entry *entry, const struct blx__tree *tree, int seen)
+{
+	return entry->delivery.is_unkept && seen == BLX_SERVICE_RUNNING &&
+	       blx__agent_wish_is_to_run(&entry->wish) &&
+	       blx__agent_has_started_definition(entry) && blx__clearances_are_allowed(tree);
 }
 
 /* The record then says that the service is ready despite a restart, so none may have begun. */
@@ -132,7 +182,8 @@ static bool awaits_program(const struct blx__agent_entry *entry)
 }
 
 /* The report of Running has the program of a new run, which so costs no write of its own. */
-bool blx__agent_delivery_is_unreported(const struct blx__agent_entry *entry)
+bool blx__agent_delivery_is_unreported(
+	const struct blx__agent_entry *entry, const struct blx__tree *tree)
 {
 	const struct blx__agent_delivery *delivery = &entry->delivery;
 	bool awaits = awaits_program(entry);
@@ -141,11 +192,12 @@ bool blx__agent_delivery_is_unreported(const struct blx__agent_entry *entry)
 
 	return entry->wish.owned &&
 	       (awaits != entry->wish.said_awaits_program ||
+		       is_to_keep(entry, tree, entry->wish.seen) ||
 		       (delivery->is_known && delivery->is_unwritten &&
 			       (runs || (delivery->started[0] == '\0' && awaits))));
 }
 
-void blx__agent_delivery_report(const struct blx__agent_entry *entry,
+void blx__agent_delivery_report(const struct blx__agent_entry *entry, const struct blx__tree *tree,
 	const struct blx__agent_step *step, struct blx__service *service)
 {
 	const struct blx__agent_delivery *delivery = &entry->delivery;
@@ -155,6 +207,11 @@ void blx__agent_delivery_report(const struct blx__agent_entry *entry,
 		return;
 	}
 	service->awaits_program = awaits_program(entry);
+	if (service->wanted != BLX_SERVICE_RUNNING) {
+		memset(service->started_definition, 0, sizeof service->started_definition);
+	} else if (is_to_keep(entry, tree, service->seen)) {
+		(void)blx__former_encode(service, service->started_definition);
+	}
 	/* A service that only moves may need its program on the next host. */
 	if (step->seen == BLX_SERVICE_STOPPED && !entry->wish.owned &&
 		(service->wanted != BLX_SERVICE_RUNNING ||
@@ -165,8 +222,11 @@ void blx__agent_delivery_report(const struct blx__agent_entry *entry,
 			sizeof service->started_program);
 	}
 	if (step->action == BLX__DO_REFUSE) {
-		(void)blx__agent_program_state(entry->agent, delivery->defined, &error);
 		service->restarted = service->restart;
-		blx__service_fail_start(service, BLX_REASON_START_FAILED, error->message);
+		if (delivery->defined[0] != '\0' &&
+			blx__agent_program_state(entry->agent, delivery->defined, &error) ==
+				BLX__DELIVERY_FAILED) {
+			blx__service_fail_start(service, BLX_REASON_START_FAILED, error->message);
+		}
 	}
 }

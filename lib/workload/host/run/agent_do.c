@@ -191,6 +191,10 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	if (service == NULL) {
 		return; /* the record has changed */
 	}
+	if (!blx__agent_delivery_choose(entry, service)) {
+		blx__agent_record_destroy(service);
+		return; /* the next poll tries again */
+	}
 	if (!service->shared) {
 		/* Or nothing would stop the unit when the lease expires. */
 		PRE(entry->agent->held);
@@ -200,7 +204,6 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		.service = service,
 		.epoch = service->epoch,
 		.was_up = blx__unit_is_up(&entry->status)};
-	blx__agent_delivery_choose(entry, service);
 	call->argv = blx__agent_argv(entry, service, tree);
 	blx__service_run_user(entry->service, service, call->user);
 	call->setup = (struct blx__unit_setup){.service = entry->service,
@@ -234,7 +237,8 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		&(struct blx__lifecycle_event){.kind = BLX__ON_START_SENT,
 			.sent = {.verb = verb,
 				.has_address = call->setup.address != NULL,
-				.is_covered = blx__agent_covers(entry)}},
+				.is_covered = blx__agent_covers(entry),
+				.is_former = entry->delivery.uses_former}},
 		NULL);
 	call_begin(entry, call, verb,
 		START_TIMEOUT_MS + (uint32_t)(verb == BLX_UNIT_RESTART
@@ -352,7 +356,8 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	blx__agent_data_report(entry, service);
 	blx__agent_fence_report(entry, service);
 	blx__agent_user_report(entry, tree, service);
-	blx__agent_delivery_report(entry, step, service);
+	blx__agent_delivery_report(entry, tree, step, service);
+	blx__agent_order_report(entry, step, service);
 	blx__agent_outcome_report(entry, tree, step, service);
 	blx__service_assert_step(before, service);
 	POST(blx__host_foreign_field(before, service) == NULL);
@@ -461,16 +466,6 @@ static int64_t restart_digest_of(const struct blx__agent_entry *entry, const str
 	return 1 + (int64_t)blx__crc32c(0, facts, sizeof facts);
 }
 
-static void observe_program(
-	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view)
-{
-	struct blx__service *service =
-		blx__agent_delivery_has_former(entry) ? blx__agent_read(entry, tree) : NULL;
-
-	blx__agent_delivery_observe(entry, service, view);
-	blx__agent_record_destroy(service);
-}
-
 /* The unit's manager does not run, so no status will come. Unless the host's list forbids the unit,
  * a start waits for that manager; a stop need not, if the start is still untried. */
 static bool has_never_begun(const struct blx__agent_entry *entry)
@@ -529,7 +524,8 @@ static void view_of(
 		view->times.suspended_ns = agent->ops->suspended_ns(agent->data);
 	}
 	entry->driver->observe(entry, view);
-	observe_program(entry, tree, view);
+	blx__agent_order_observe_jobs(entry, tree, view);
+	blx__agent_delivery_observe(entry, tree, view);
 	blx__agent_order_observe(entry, tree, view);
 	blx__agent_assign_observe(entry, view);
 }
@@ -570,7 +566,8 @@ static bool is_report_due(const struct blx__agent_entry *entry, const struct blx
 			       blx__agent_assign_is_unreported(entry) ||
 			       blx__agent_data_is_unreported(entry) ||
 			       blx__agent_files_are_unreported(entry) ||
-			       blx__agent_delivery_is_unreported(entry) ||
+			       blx__agent_delivery_is_unreported(entry, tree) ||
+			       blx__agent_order_is_unreported(entry) ||
 			       blx__agent_fence_is_unreported(entry) ||
 			       blx__agent_user_is_unreported(entry, tree) ||
 			       blx__agent_outcome_is_due(entry, tree) ||

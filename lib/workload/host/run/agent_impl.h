@@ -84,6 +84,10 @@ struct blx__agent_delivery {
 	char started[65];  /* by this process, or else by the record */
 	bool is_known;     /* this process has started the unit */
 	bool is_unwritten; /* the record lacks started */
+	/* Of the former definition (store/record/service/former.h). */
+	bool is_recorded; /* the record has one */
+	bool is_unkept;   /* the record is to get the present one, once that runs */
+	bool uses_former; /* as of the last poll: a start gets it */
 };
 
 /* What agent_user.c remembers. */
@@ -621,9 +625,20 @@ void blx__agent_checks_end(struct blx__agent *agent);
 const char (*blx__agent_after_names(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	size_t *ret_count))[BLX_NAME_SIZE];
 
-/* Adds the first service in "after" that is not ready to a view that has the status. */
+/* Adds to the view whether a job holds the definition of a single service back. */
+void blx__agent_order_observe_jobs(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view);
+
+/* Adds the first service in "after" that is not ready to a view that has the status and the former
+ * definition. */
 void blx__agent_order_observe(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view);
+
+/* These follow the last poll. The report has the clearances, and the answer to a refused restart.
+ */
+bool blx__agent_order_is_unreported(const struct blx__agent_entry *entry);
+void blx__agent_order_report(const struct blx__agent_entry *entry,
+	const struct blx__agent_step *step, struct blx__service *service);
 
 /* ---- agent_migrate.c ---- */
 

@@ -39,20 +39,21 @@ void blx__agent_delivery_take(struct blx__agent_entry *entry, const struct blx__
 /* Notes that a start has made a new process of that definition. */
 void blx__agent_delivery_start(struct blx__agent_entry *entry, const char *sha256);
 
-/* Returns whether the unit has last run another program, which may stand in for a missing one. */
-bool blx__agent_delivery_has_former(const struct blx__agent_entry *entry);
+/* Returns whether the last start on this host had the record's definition. */
+bool blx__agent_has_started_definition(const struct blx__agent_entry *entry);
 
-/* service: a scratch copy of the record, if there is a former program. NULL: it cannot be read. */
+/* Adds to a view with is_barred whether a start has a program, and which definition it gets. */
 void blx__agent_delivery_observe(
-	struct blx__agent_entry *entry, struct blx__service *service, struct blx__agent_view *view);
+	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view);
 
-/* Call with the definition for a start. Puts the former program into it, if the host lacks the
- * defined one and the unit has last run this very definition with the former one. */
-void blx__agent_delivery_choose(const struct blx__agent_entry *entry, struct blx__service *service);
+/* Call with the record for a start. Puts the former definition into it, if the last poll has found
+ * that. False: out of memory. */
+bool blx__agent_delivery_choose(const struct blx__agent_entry *entry, struct blx__service *service);
 
-bool blx__agent_delivery_is_unreported(const struct blx__agent_entry *entry);
+bool blx__agent_delivery_is_unreported(
+	const struct blx__agent_entry *entry, const struct blx__tree *tree);
 /* Call before the outcomes are added. */
-void blx__agent_delivery_report(const struct blx__agent_entry *entry,
+void blx__agent_delivery_report(const struct blx__agent_entry *entry, const struct blx__tree *tree,
 	const struct blx__agent_step *step, struct blx__service *service);
 
 #endif

@@ -163,6 +163,7 @@ static int draft_read_service(
 		memcpy(need->program.sha256, service->started_program, sizeof need->program.sha256);
 		need->level = BLX__NEED_KEPT;
 		if (blx__service_has_former_program(service)) { /* so that the host reports it */
+			need->level = may_get(needs, service) ? BLX__NEED_EARLIER : BLX__NEED_KEPT;
 			memcpy(need->service, draft->name,
 				strnlen(draft->name, sizeof need->service - 1));
 		}

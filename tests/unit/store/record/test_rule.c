@@ -53,6 +53,32 @@ Test(rule, an_agent_writes_only_its_own_report, .init = begin, .fini = end)
 	cr_assert_eq(blx__by_agent_check("a", report, NULL, NULL), BLX_EPERM);
 }
 
+static int agent_keeps(const char *definition)
+{
+	static const char fields[] =
+		"\"state\":\"Running\",\"owner\":\"a\",\"command\":[\"/v1\"],\"after\":[\"db\"]";
+	const struct blx__item *before;
+	struct blx__tree *old_tree;
+	char text[256];
+	int rv;
+
+	(void)snprintf(text, sizeof text, "{%s}", fields);
+	before = put("/:services/app", text);
+	old_tree = blx__tree_ref(tree);
+	(void)snprintf(text, sizeof text,
+		"{%s,\"started_definition\":\"{\\\"command\\\":[\\\"%s\\\"]}\"}", fields,
+		definition);
+	rv = blx__by_agent_check("a", before, put("/:services/app", text), NULL);
+	blx__tree_unref(old_tree);
+	return rv;
+}
+
+Test(rule, an_agent_keeps_only_the_definition_that_the_record_has, .init = begin, .fini = end)
+{
+	cr_assert_eq(agent_keeps("/v1"), 0);
+	cr_assert_eq(agent_keeps("/other"), BLX_EPERM);
+}
+
 static int agent_changes_vm(const char *node, const char *fields)
 {
 	const struct blx__item *before =

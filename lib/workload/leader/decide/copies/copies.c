@@ -309,6 +309,7 @@ void blx__copies_decide(struct blx__copies *copies)
 		return;
 	}
 	is_changed = (!is_idle && blx__copies_note_reach(copies)) || is_changed;
+	is_changed = (!is_idle && blx__rollout_note_clearances(copies)) || is_changed;
 	is_changed = (!is_idle && blx__failures_note(copies)) || is_changed;
 	if ((!is_idle && (blx__rollout_judge(copies) || blx__rollout_follow_inputs(copies))) ||
 		is_changed) {

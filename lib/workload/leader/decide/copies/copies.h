@@ -8,6 +8,7 @@
  *	choose.c       the node for a new copy
  *	program.c      the nodes that lack a delivered program
  *	preflight.c    the nodes that could not start a pending version
+ *	after.c        whether the target may start, by its "after"
  *	states.c       the table of states: which version a copy gets, and which copy goes first
  *	copies.c       how many copies there are, and where
  *	failures.c     the nodes on which a version keeps failing
@@ -59,6 +60,13 @@ enum blx__rollout_state {
 	BLX__ROLLOUT_ROLLING
 };
 
+/* Whether a job keeps a version on trial from its first start. It then gets no copy. */
+enum blx__job_bar {
+	BLX__JOB_BAR_NONE,
+	BLX__JOB_BAR_PENDING, /* the job has yet to end */
+	BLX__JOB_BAR_STANDING /* only another run can end it */
+};
+
 struct blx__copy {
 	const struct blx__scene_service *service;
 	size_t node; /* an index into the nodes of the model, or BLX__NO_NODE */
@@ -105,6 +113,7 @@ struct blx__copies {
 	const struct blx__version *versions[BLX__TEMPLATE_ROLES]; /* NULL: there is none */
 	struct blx__service templates[BLX__TEMPLATE_ROLES];
 	enum blx__rollout_state state;
+	enum blx__job_bar bar;
 	uint64_t rollout_cause; /* of BLX__WAIT_ROLLOUT */
 	struct blx__copy *list; /* owned */
 	size_t count;
@@ -279,6 +288,20 @@ void blx__preflights_read(struct blx__copies *copies);
 /* Returns whether the target has no copy, because the hosts that fit could not start one. */
 bool blx__rollout_is_refused(const struct blx__copies *copies);
 
+/* ---- after.c ---- */
+
+/* Returns whether a new copy of the target would have to wait for its "after". No ready copy stops
+ * for such a one: that wait has no end of its own, and may keep the old version from returning too.
+ * ret_why may be NULL. */
+bool blx__rollout_awaits_after(const struct blx__copies *copies, struct blx__why *ret_why);
+
+/* Needs only the record and its templates. */
+enum blx__job_bar blx__rollout_bar_of(const struct blx__copies *copies);
+
+/* Adds the clearances that the target has earned to the record. False: the record stays as it is.
+ */
+bool blx__rollout_note_clearances(struct blx__copies *copies);
+
 /* ---- copies.c ---- */
 
 /* Adds the moves of the deployment, after its census. */
@@ -304,11 +327,6 @@ bool blx__failures_note(struct blx__copies *copies);
 void blx__failures_leave(struct blx__copies *copies);
 
 /* ---- rollout.c ---- */
-
-/* Returns whether a new copy of the target would have to wait for its "after". No ready copy stops
- * for such a one: that wait has no end of its own, and may keep the old version from returning too.
- * ret_why may be NULL. */
-bool blx__rollout_awaits_after(const struct blx__copies *copies, struct blx__why *ret_why);
 
 /* Chooses the outdated copies to replace next. */
 void blx__rollout_continue(struct blx__copies *copies);

@@ -199,6 +199,7 @@ static bool begin_decision(struct blx__copies *copies)
 			return false;
 		}
 		note_rollout_cause(copies);
+		copies->bar = blx__rollout_bar_of(copies);
 	}
 	return blx__copies_take_census(copies);
 }

@@ -5,26 +5,6 @@
 
 #include "core/base/format.h"
 #include "store/record/service/preflight.h"
-#include "store/record/service/start_order.h"
-
-bool blx__rollout_awaits_after(const struct blx__copies *copies, struct blx__why *ret_why)
-{
-	const struct blx__service *template = &copies->templates[BLX__TARGET];
-
-	for (size_t i = 0; i < template->after_count; i++) {
-		const char *name = template->after[i];
-		enum blx__dependency state = blx__dependency_state(copies->scene->tree, name);
-
-		if (state != BLX__DEPENDENCY_READY) {
-			if (ret_why != NULL) {
-				blx__dependency_explain(
-					name, state, ret_why->text, sizeof ret_why->text);
-			}
-			return true;
-		}
-	}
-	return false;
-}
 
 /* What the version is after may bring its program or its user to the hosts. */
 static bool is_due(const struct blx__copies *copies)

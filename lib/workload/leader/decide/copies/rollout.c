@@ -176,6 +176,13 @@ static bool replace_next(struct blx__copies *copies)
 		!copies->record.is_on_each_node && copies->staying == (size_t)copies->record.copies;
 	struct spared spared = {0};
 
+	if (copies->bar != BLX__JOB_BAR_NONE) {
+		copies->is_held = true;
+		if (copies->waits_for == BLX__WAITS_FOR_NOTHING) {
+			explain_hold(copies);
+		}
+		return false;
+	}
 	replace(copies, BLX__TEMPLATE_ROLES, false, &spared);
 	replace(copies, BLX__STABLE, false, &spared);
 	replace(copies, BLX__TEMPLATE_ROLES, true, &spared);

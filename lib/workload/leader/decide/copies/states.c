@@ -10,6 +10,8 @@
  *	Failed   old                           no                  old
  *	Canary   old, but new for a canary     up to the canaries  the canaries, then old
  *	Rolling  new, but old beyond parallel  all                 new
+ *
+ * While a job bars the new template, that gets no copy, and a missing copy gets the old one.
  */
 #include "workload/leader/decide/copies/copies.h"
 
@@ -96,6 +98,17 @@ bool blx__rollout_is_on(const struct blx__copies *copies)
 
 /* ---- a missing copy gets -------------------------------------------------------- */
 
+/* An operator who has stopped the old copies for a job does not want them back while it runs. */
+static bool old_may_pass_bar(const struct blx__copies *copies)
+{
+	for (size_t i = 0; i < copies->count; i++) {
+		if (copies->list[i].role == BLX__STABLE && !copies->list[i].service->is_withdrawn) {
+			return true;
+		}
+	}
+	return copies->bar == BLX__JOB_BAR_STANDING;
+}
+
 size_t blx__rollout_roles(const struct blx__copies *copies, int ret_roles[BLX__TEMPLATE_ROLES])
 {
 	bool has_turn = copies->unproven < (size_t)copies->record.update.parallel;
@@ -125,6 +138,10 @@ size_t blx__rollout_roles(const struct blx__copies *copies, int ret_roles[BLX__T
 		may_be_old =
 			copies->late > 0 || (copies->has_stable && !copies->record.is_on_each_node);
 		break;
+	}
+	if (copies->bar != BLX__JOB_BAR_NONE && !blx__rollout_is_halted(copies)) {
+		may_be_new = false;
+		may_be_old = old_may_pass_bar(copies);
 	}
 	if (may_be_old && prefers_old) {
 		ret_roles[count++] = BLX__STABLE;

@@ -27,6 +27,7 @@
 #include "store/record/table/replace.h"
 #include "store/record/rule/rule.h"
 #include "store/record/service/explanation.h"
+#include "store/record/service/clearance.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -73,6 +74,9 @@ static void stop_run(struct step *step, struct blx__run *run, int state, const c
 /* detail NULL: that of stop_run(). */
 static void end_run(struct step *step, struct blx__run *run, int state, const char *detail)
 {
+	if (step->service != NULL && blx__clearances_are_allowed(step->scene->tree)) {
+		run->definition = blx__run_definition(run, step->service);
+	}
 	run->state = state;
 	run->ending = 0;
 	run->retries_left = 0;
