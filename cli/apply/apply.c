@@ -235,6 +235,7 @@ static void print_plan(const struct ctx *ctx, const json_t *plan)
 	for (size_t i = 0; i < (has_stopped ? applied : count); i++) {
 		leaves_gates |= print_change(json_array_get(changes, i));
 	}
+	print_acts(ctx, plan, "retried", "retry");
 	print_acts(ctx, plan, "restarted", "restart");
 	if (has_stopped) {
 		print_stopped(changes, applied, unknown);
@@ -372,7 +373,8 @@ static void run_stoppable(struct ctx *ctx, blx_apply *apply, blx_error *error)
 			.progress = ctx->json ? NULL : on_progress, .data = ctx}};
 
 	job.opts.flags = (opt_flag(&ctx->args, OPT_RESTART) ? BLX_APPLY_RESTART : 0) |
-			 (opt_flag(&ctx->args, OPT_STOP) ? BLX_APPLY_STOP : 0);
+			 (opt_flag(&ctx->args, OPT_STOP) ? BLX_APPLY_STOP : 0) |
+			 (opt_flag(&ctx->args, OPT_RETRY) ? BLX_APPLY_RETRY : 0);
 	ctx_restart(ctx);
 	ctx_connect_stoppable(ctx);
 	job.opts.timeout_ms = ctx_left_ms(ctx);

@@ -61,7 +61,10 @@ enum blx_apply_flags {
 	BLX_APPLY_RESTART = 1,
 	/* With prune: first stop what is to be removed and still runs. The call waits for that, for
 	 * up to a minute and twice the longest stop timeout. */
-	BLX_APPLY_STOP = 2
+	BLX_APPLY_STOP = 2,
+	/* Run each job without a calendar again whose present definition has failed or has no run,
+	 * unless the job is suspended. */
+	BLX_APPLY_RETRY = 4
 };
 
 /* Says for people what a run is busy with, such as the upload of a program. */

@@ -54,7 +54,7 @@ endif
 ops_sources += files('apply/after.c', 'apply/copies.c', 'apply/jobs.c', 'doctor/findings_copies.c', 'doctor/runners.c')
 ops_sources += files('apply/apply.c', 'apply/definition.c', 'apply/desired.c', 'apply/desired_path.c',
   'apply/dump.c', 'apply/plan.c', 'apply/problems.c', 'apply/run.c', 'apply/run_check.c',
-  'apply/run_names.c', 'apply/shape.c', 'apply/slips.c', 'apply/slips_data.c',
+  'apply/run_names.c', 'apply/run_retry.c', 'apply/shape.c', 'apply/slips.c', 'apply/slips_data.c',
   'apply/slips_fields.c', 'apply/slips_words.c',
   'apply/stored.c', 'apply/syntax.c',
   'apply/syntax_format.c', 'apply/names.c', 'apply/syntax_json.c')

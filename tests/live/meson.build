@@ -139,6 +139,8 @@ test('live-inputs', find_program('inputs.sh'),
 if dep_yaml.found()
   test('live-apply', find_program('apply.sh'), env: {'BLIXARD': blixard_exe.full_path()},
     depends: blixard_exe, suite: 'live', timeout: 240)
+  test('live-migration-job', find_program('migration_job.sh'), env: {'BLIXARD': blixard_exe.full_path()},
+    depends: blixard_exe, suite: 'live', timeout: 240)
 endif
 # A guest for the tests of microVMs, if "scripts/deps all" has unpacked its parts.
 guest_parts = meson.project_source_root() / 'build-tools' / 'guest'

@@ -342,7 +342,8 @@ int blx_apply_run(
 	if (taken.plan != NULL && strlen(taken.plan) != PLAN_ID_SIZE - 1) {
 		return apply_refuse(error, BLX_EINVAL, "plan must be the id of an earlier result");
 	}
-	if ((taken.flags & ~(uint64_t)(BLX_APPLY_RESTART | BLX_APPLY_STOP)) != 0) {
+	if ((taken.flags & ~(uint64_t)(BLX_APPLY_RESTART | BLX_APPLY_STOP | BLX_APPLY_RETRY)) !=
+		0) {
 		return apply_refuse(error, BLX_EINVAL, "flags must be of enum blx_apply_flags");
 	}
 	/* What could not be read is missing, and would be pruned. */

@@ -60,3 +60,24 @@ bool blx__job_takes_args(const json_t *definition)
 	}
 	return false;
 }
+
+const json_t *blx__job_run_of_definition(const json_t *status)
+{
+	const json_t *runs = json_object_get(status, "runs");
+
+	for (size_t i = 0; i < json_array_size(runs); i++) {
+		const json_t *run = json_array_get(runs, i);
+
+		if (json_equal(json_object_get(run, "number"),
+			    json_object_get(status, "definition_run"))) {
+			return run;
+		}
+	}
+	return NULL;
+}
+
+bool blx__job_run_is_open(const json_t *run)
+{
+	return blx__field_is(run, "state", "Queued") || blx__field_is(run, "state", "Starting") ||
+	       blx__field_is(run, "state", "Running");
+}

@@ -25,4 +25,10 @@ json_t *blx__job_fields(const struct stored *stored, json_t *shape, const char *
 
 bool blx__job_takes_args(const json_t *definition);
 
+/* Returns the latest run of the present definition in the status of a job, borrowed; NULL: none. */
+const json_t *blx__job_run_of_definition(const json_t *status);
+
+/* Returns whether the run is queued, starts or runs. */
+bool blx__job_run_is_open(const json_t *run);
+
 #endif

@@ -3,6 +3,7 @@
 #include "ops/apply/readiness.h"
 
 #include "core/base/assert.h"
+#include "ops/apply/jobs.h"
 #include "ops/base/json.h"
 
 static const json_t *latest_run(const json_t *status)
@@ -41,6 +42,15 @@ static struct readiness run_judge(struct readiness_pass *pass, const char *name)
 	return readiness;
 }
 
+/* A return to an earlier definition repeats no run, and the history may have dropped its own. */
+static const json_t *deciding_run(const json_t *status, bool is_prerequisite)
+{
+	const json_t *run = blx__job_run_of_definition(status);
+	bool has_calendar = !blx__field_is(status, "calendar", "");
+
+	return run == NULL && (has_calendar || !is_prerequisite) ? latest_run(status) : run;
+}
+
 /* A job is ready as "after" has it (docs/operate/checks.md). One that is suspended is left
  * alone. */
 static struct readiness job_judge(
@@ -48,7 +58,7 @@ static struct readiness job_judge(
 {
 	blx_error why = BLX_ERROR_INIT;
 	json_t *status = blx__readiness_status(pass, blx_job_status, name, &why);
-	const json_t *run = latest_run(status);
+	const json_t *run = deciding_run(status, is_prerequisite);
 	const char *detail = blx__field_string(run, "detail");
 	struct readiness readiness;
 
@@ -62,12 +72,11 @@ static struct readiness job_judge(
 		readiness = READY;
 	} else if (run == NULL) {
 		readiness = blx__unready(PATIENCE_NONE, "it has no run");
-	} else if (blx__field_is(run, "state", "Queued") ||
-		   blx__field_is(run, "state", "Starting") ||
-		   blx__field_is(run, "state", "Running")) {
+	} else if (blx__job_run_is_open(run)) {
 		readiness = run_judge(pass, name);
 	} else {
-		readiness = blx__unready(PATIENCE_NONE, "its run %.0f has ended as %s%s%s",
+		readiness = blx__unready(PATIENCE_NONE,
+			"its run %.0f has ended as %s%s%.200s; to try again, apply with --retry",
 			blx__field_number(run, "number"), blx__field_string(run, "state"),
 			detail[0] != '\0' ? ": " : "", detail);
 	}

@@ -345,6 +345,8 @@ static int run_follow_up(struct run *run, int code)
 	}
 	rv = rv != 0 || code != 0 ? rv : blx__run_await_programs(run);
 	rv = rv != 0 ? rv : blx__run_find_obstacles(run);
+	/* Before the restarts, which a failed job would make the hosts refuse. */
+	rv = rv != 0 || code != 0 ? rv : blx__run_retry_jobs(run);
 	if (rv == 0 && (run->opts.flags & BLX_APPLY_RESTART) != 0) {
 		blx_error first = *run->error;
 
@@ -424,7 +426,7 @@ json_t *blx__run_result(const struct run *run)
 	bool has_begun = run->applied + run->unknown > 0;
 
 	return json_pack("{s:s, s:b, s:o, s:I, s:I, s:I, s:[], s:o, s:o, s:o, s:o, s:O*, s:O*, "
-			 "s:O*, s:O*, s:O}",
+			 "s:O*, s:O*, s:O*, s:O}",
 		"plan", run->plan.id, "applied",
 		run->applied > 0 && run->applied == run->plan.count, "revision",
 		run->applied > 0 ? json_integer((json_int_t)run->revision) : json_null(),
@@ -438,7 +440,8 @@ json_t *blx__run_result(const struct run *run)
 		json_array_size(run->unlisted) > 0 ? run->unlisted : NULL, "unasked",
 		json_array_size(run->unasked) > 0 ? run->unasked : NULL, "notes",
 		json_array_size(run->notes) > 0 ? run->notes : NULL, "programs",
-		json_array_size(run->programs) > 0 ? run->programs : NULL, "changes",
+		json_array_size(run->programs) > 0 ? run->programs : NULL, "retried",
+		json_array_size(run->retried) > 0 ? run->retried : NULL, "changes",
 		run->plan.changes);
 }
 
@@ -447,6 +450,7 @@ void blx__run_finish(struct run *run)
 	blx__effects_finish(&run->effects);
 	json_decref(run->stopped);
 	json_decref(run->restarted);
+	json_decref(run->retried);
 	json_decref(run->unlisted);
 	json_decref(run->unasked);
 	json_decref(run->notes);

@@ -27,6 +27,7 @@ struct run {
 	json_t *unasked;
 	json_t *notes;
 	json_t *restarted; /* owned; taken from effects.restart_pending; NULL: not begun */
+	json_t *retried;   /* owned; the jobs that got another run; may be NULL */
 	json_t *programs;  /* owned; as in docs/schema/apply.json; NULL: not begun */
 };
 
@@ -59,6 +60,10 @@ int blx__run_say_stops(struct run *run, int code);
 /* Restarts what waits for that, and reports each refusal as a problem. A dry run only lists them.
  * Returns 0, or a code and run->error. */
 int blx__run_restart_pending(struct run *run);
+
+/* Runs the jobs again that lack a success, or adds to run->notes how to do that. A dry run only
+ * lists them. Returns 0, or a code and run->error. */
+int blx__run_retry_jobs(struct run *run);
 
 /* Reports the obstacles of the entries, whether they change or not, as warnings or as run->notes.
  * Sets run->unlisted and run->unasked, and gives a pending restart its "obstacle". Returns 0, or
