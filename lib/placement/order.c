@@ -18,7 +18,7 @@ int64_t blx__order_rank(bool shared, int64_t stop_ms)
 	return shared ? 0 : 1 + stop_ms;
 }
 
-int blx__order_compare(const struct blx__order *a, const struct blx__order *b)
+int blx__order_compare_figures(const struct blx__order *a, const struct blx__order *b)
 {
 	if (a->rank != b->rank) {
 		return a->rank < b->rank ? -1 : 1;
@@ -29,7 +29,14 @@ int blx__order_compare(const struct blx__order *a, const struct blx__order *b)
 	if (a->memory != b->memory) {
 		return a->memory > b->memory ? -1 : 1;
 	}
-	return strcmp(a->name, b->name);
+	return 0;
+}
+
+int blx__order_compare(const struct blx__order *a, const struct blx__order *b)
+{
+	int order = blx__order_compare_figures(a, b);
+
+	return order != 0 ? order : strcmp(a->name, b->name);
 }
 
 bool blx__order_waits(int kind)

@@ -37,6 +37,8 @@ int64_t blx__order_rank(bool shared, int64_t stop_ms);
 
 /* As strcmp(). */
 int blx__order_compare(const struct blx__order *a, const struct blx__order *b);
+/* The same without the names, for a caller that knows their order. */
+int blx__order_compare_figures(const struct blx__order *a, const struct blx__order *b);
 
 /* True if a constraint of that kind (enum blx__constraint_kind) depends on where other services
  * are, so that it may hold once another service has a place. */

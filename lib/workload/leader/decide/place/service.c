@@ -214,8 +214,11 @@ static void agree_on_stop_timeout(struct blx__scene *scene,
 
 /* ---- several services that need a place ----------------------------------------- */
 
-/* A service that needs a place. */
+/* A service that needs a place. Each pass orders all of these, and places few. So a comparison
+ * reads no entry of the scene, of which thousands fit no cache. */
 struct need {
+	struct blx__order order;
+	size_t number; /* in the order of the names, in which needs are added */
 	const struct blx__scene_service *service;
 	const char *from; /* the lost node that has the service; NULL: none */
 	const char *avoid;
@@ -229,15 +232,16 @@ struct needs {
 static void needs_add(struct needs *needs, const struct blx__scene_service *service,
 	const char *from, const char *avoid)
 {
-	needs->list[needs->count++] = (struct need){service, from, avoid};
+	needs->list[needs->count] =
+		(struct need){blx__scene_order_of(service), needs->count, service, from, avoid};
+	needs->count++;
 }
 
 static int by_order(const struct need *left, const struct need *right)
 {
-	struct blx__order a = blx__scene_order_of(left->service);
-	struct blx__order b = blx__scene_order_of(right->service);
+	int order = blx__order_compare_figures(&left->order, &right->order);
 
-	return blx__order_compare(&a, &b);
+	return order != 0 ? order : (left->number > right->number) - (left->number < right->number);
 }
 
 /* Moves a need down in a heap, whose root is the first in the order. */

@@ -314,12 +314,16 @@ static void reset_service(struct blx__scene *scene, struct blx__scene_service *s
 	blx__service_classify(scene, service);
 }
 
-static bool try_settle(void *entry, void *data)
+static bool try_settle(void *entry, bool was_woken, void *data)
 {
 	const struct change *change = data;
 
 	if (change->roll == BLX__SCENE_SERVICES) {
-		reset_service(change->scene, entry);
+		struct blx__scene_service *service = entry;
+
+		if (was_woken || !service->is_timeless || blx__scene_is_recovering(change->scene)) {
+			reset_service(change->scene, service);
+		}
 	} else if (change->roll == BLX__SCENE_JOBS) {
 		note_due_time(change->scene, entry);
 	}

@@ -15,6 +15,7 @@
 /* The allocation of an entry. */
 struct box {
 	bool is_queued;
+	bool was_woken;
 	uint64_t entry[];
 };
 
@@ -92,7 +93,11 @@ static void merge(void **list, size_t count, void **added, size_t left)
 
 void blx__roll_wake(struct blx__roll *roll, void *entry)
 {
-	if (entry != NULL && !box_of(entry)->is_queued) {
+	if (entry == NULL) {
+		return;
+	}
+	box_of(entry)->was_woken = true;
+	if (!box_of(entry)->is_queued) {
 		INVARIANT(roll->due_count + roll->woken_count < roll->room);
 		box_of(entry)->is_queued = true;
 		roll->woken[roll->woken_count++] = entry;
@@ -107,8 +112,7 @@ void blx__roll_wake_all(struct blx__roll *roll)
 }
 
 /* Returns the number of entries that stay. */
-static size_t sift(
-	void **queue, size_t count, bool (*is_settled)(void *entry, void *data), void *data)
+static size_t sift(void **queue, size_t count, blx__roll_is_settled *is_settled, void *data)
 {
 	size_t kept = 0;
 
@@ -117,17 +121,18 @@ static size_t sift(
 
 		if (*revision_of(entry) == 0) {
 			blx__free(box_of(entry));
-		} else if (is_settled != NULL && is_settled(entry, data)) {
+		} else if (is_settled != NULL &&
+			   is_settled(entry, box_of(entry)->was_woken, data)) {
 			box_of(entry)->is_queued = false;
 		} else {
+			box_of(entry)->was_woken &= is_settled == NULL;
 			queue[kept++] = entry;
 		}
 	}
 	return kept;
 }
 
-void blx__roll_settle(
-	struct blx__roll *roll, bool (*is_settled)(void *entry, void *data), void *data)
+void blx__roll_settle(struct blx__roll *roll, blx__roll_is_settled *is_settled, void *data)
 {
 	size_t kept = sift(roll->due, roll->due_count, is_settled, data);
 	size_t added = sift(roll->woken, roll->woken_count, is_settled, data);

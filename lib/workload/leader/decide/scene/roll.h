@@ -66,10 +66,13 @@ void *blx__roll_find(const struct blx__roll *roll, const char *name);
 void blx__roll_wake(struct blx__roll *roll, void *entry);
 void blx__roll_wake_all(struct blx__roll *roll);
 
+/* was_woken: since the last such call for the entry; otherwise it has only stayed due. It must not
+ * wake an entry of this roll. */
+typedef bool blx__roll_is_settled(void *entry, bool was_woken, void *data);
+
 /* Makes the woken entries due, and drops from the queue all that is_settled() accepts. That
- * function may be NULL. It must not wake an entry of this roll. */
-void blx__roll_settle(
-	struct blx__roll *roll, bool (*is_settled)(void *entry, void *data), void *data);
+ * function may be NULL. */
+void blx__roll_settle(struct blx__roll *roll, blx__roll_is_settled *is_settled, void *data);
 
 /* Visits the due entries once around the list, from the index `first`, modulo the count. *passed
  * begins as 0, and counts the entries that the round has passed. NULL: the round has ended. */

@@ -43,10 +43,11 @@ enum blx__scene_index {
 struct blx__scene_service {
 	char name[BLX_NAME_SIZE];
 	uint64_t revision;
-	/* These three are from service/situation.h, as of the last pass in which it was due. */
+	/* These four are from service/situation.h, as of the last pass in which it was due. */
 	struct blx__rule_set rules; /* that may cover it */
 	uint16_t open_columns;      /* has the bit 1 << column for each that decides among them */
 	uint8_t upkeep;             /* has the bit 1 << upkeep for each enum blx__upkeep */
+	bool is_timeless;           /* only a wake-up can change those three */
 	int state;
 	int wanted;
 	int seen;
@@ -502,6 +503,12 @@ bool blx__scene_has_lapsed(
 
 /* True if the service runs nowhere, and will not run until a node gets it. */
 bool blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service);
+
+/* True while a host of the cluster before a recovery holds up any service. */
+static inline bool blx__scene_is_recovering(const struct blx__scene *scene)
+{
+	return scene->recovered || scene->recovery.awaited != NULL;
+}
 
 /* True if the service's host has reported that it no longer runs. */
 static inline bool blx__scene_has_ended(const struct blx__scene_service *service)

@@ -415,6 +415,8 @@ void blx__service_classify(struct blx__scene *scene, struct blx__scene_service *
 	service->rules = scene->rule_index.all;
 	service->open_columns = (uint16_t)narrow(&query, (1U << BLX__COLUMNS) - 1, &service->rules);
 	service->upkeep = upkeep_of(scene, service);
+	service->is_timeless = service->owner[0] == '\0' && service->seen_node[0] == '\0' &&
+			       service->migration[0] == '\0' && !blx__scene_is_recovering(scene);
 }
 
 const struct blx__service_rule *blx__service_rule_of(struct blx__scene *scene,

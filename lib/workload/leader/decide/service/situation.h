@@ -11,7 +11,8 @@
 #include "workload/leader/decide/scene/scene.h"
 
 /* The first step. It sets the entry's rules and upkeep. It must read nothing for a rule that rests,
- * unless scene/queue.c wakes the service when that changes. */
+ * unless scene/queue.c wakes the service when that changes. The same holds for a service that has
+ * never had a node, except after a recovery: thousands of these may wait for their turn. */
 void blx__service_classify(struct blx__scene *scene, struct blx__scene_service *service);
 
 /* The second step. If the situation has a detail for a revocation, ret_detail gets it; otherwise it
