@@ -238,13 +238,13 @@ bool sim_colocator_conclude(const struct sim_colocator *colocator, const struct 
 
 /* ---- the planted fault ---------------------------------------------------------- */
 
-bool __real_blx__colocation_begin(struct blx__colocation *colocation, struct blx__scene *scene,
-	const struct blx__scene_service *service);
-bool __wrap_blx__colocation_begin(struct blx__colocation *colocation, struct blx__scene *scene,
-	const struct blx__scene_service *service);
+bool __real_blx__colocation_begin(struct blx__colocation *colocation,
+	const struct blx__scene *scene, const struct blx__scene_service *service);
+bool __wrap_blx__colocation_begin(struct blx__colocation *colocation,
+	const struct blx__scene *scene, const struct blx__scene_service *service);
 
-bool __wrap_blx__colocation_begin(struct blx__colocation *colocation, struct blx__scene *scene,
-	const struct blx__scene_service *service)
+bool __wrap_blx__colocation_begin(struct blx__colocation *colocation,
+	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	return sim_mutations.which == SIM_MUTATE_ALONE
 		       ? blx__colocation_begin_with(colocation, scene, &service, 1)

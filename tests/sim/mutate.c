@@ -565,10 +565,10 @@ void __wrap_blx__agent_find_strays(struct blx__agent *agent, const struct blx__t
 	}
 }
 
-void __real_blx__plan_departed(struct blx__scene *scene, struct blx__moves *moves);
-void __wrap_blx__plan_departed(struct blx__scene *scene, struct blx__moves *moves);
+void __real_blx__plan_departed(const struct blx__scene *scene, struct blx__moves *moves);
+void __wrap_blx__plan_departed(const struct blx__scene *scene, struct blx__moves *moves);
 
-void __wrap_blx__plan_departed(struct blx__scene *scene, struct blx__moves *moves)
+void __wrap_blx__plan_departed(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	if (sim_mutations.which != SIM_MUTATE_KEEP_DEPARTED) {
 		__real_blx__plan_departed(scene, moves);

@@ -49,7 +49,7 @@ bool __wrap_blx__service_is_ready(const struct blx__service *service)
 __typeof__(blx__vip_why_leave) __real_blx__vip_why_leave, __wrap_blx__vip_why_leave;
 
 const char *__wrap_blx__vip_why_leave(
-	struct blx__scene *scene, const struct blx__scene_service *vip)
+	const struct blx__scene *scene, const struct blx__scene_service *vip)
 {
 	return sim_mutations.which != SIM_MUTATE_STICKY_ADDRESS
 		       ? __real_blx__vip_why_leave(scene, vip)

@@ -50,7 +50,7 @@ bool __wrap_blx__boot_open(
 __typeof__(blx__boot_is_fenced) __real_blx__boot_is_fenced;
 __typeof__(blx__boot_is_fenced) __wrap_blx__boot_is_fenced;
 
-bool __wrap_blx__boot_is_fenced(struct blx__scene *scene, const struct blx__scene_node *node)
+bool __wrap_blx__boot_is_fenced(const struct blx__scene *scene, const struct blx__scene_node *node)
 {
 	return sim_mutations.which == SIM_MUTATE_BLIND_CLONE ||
 	       __real_blx__boot_is_fenced(scene, node);

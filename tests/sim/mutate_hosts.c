@@ -11,12 +11,12 @@
 #include <string.h>
 
 bool __real_blx__gates_are_confirmed(
-	struct blx__scene *scene, const struct blx__scene_service *service);
+	const struct blx__scene *scene, const struct blx__scene_service *service);
 bool __wrap_blx__gates_are_confirmed(
-	struct blx__scene *scene, const struct blx__scene_service *service);
+	const struct blx__scene *scene, const struct blx__scene_service *service);
 
 bool __wrap_blx__gates_are_confirmed(
-	struct blx__scene *scene, const struct blx__scene_service *service)
+	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	return sim_mutations.which == SIM_MUTATE_NO_WAIT ||
 	       __real_blx__gates_are_confirmed(scene, service);

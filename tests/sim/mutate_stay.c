@@ -40,7 +40,7 @@ enum blx__stay_state __wrap_blx__stay_state_of(const struct blx__scene *scene,
 
 __typeof__(blx__plan_stay) __real_blx__plan_stay, __wrap_blx__plan_stay;
 
-void __wrap_blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *service,
+void __wrap_blx__plan_stay(const struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves)
 {
 	struct blx__hand hand;

@@ -130,10 +130,10 @@ bool __wrap_blx__plan_is_halted(
 	       __real_blx__plan_is_halted(halt, tree, ago_ns);
 }
 
-bool __real_blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms);
-bool __wrap_blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms);
+bool __real_blx__scene_has_outlived(const struct blx__scene *scene, int64_t stop_ms);
+bool __wrap_blx__scene_has_outlived(const struct blx__scene *scene, int64_t stop_ms);
 
-bool __wrap_blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms)
+bool __wrap_blx__scene_has_outlived(const struct blx__scene *scene, int64_t stop_ms)
 {
 	return sim_mutations.which == SIM_MUTATE_HASTY_PRIMARY ||
 	       sim_mutations.which == SIM_MUTATE_HASTY_RESTORE ||

@@ -10,8 +10,10 @@
 #include <stdio.h>
 #include <string.h>
 
-bool __real_blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service);
-bool __wrap_blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service);
+bool __real_blx__scene_is_clear(
+	const struct blx__scene *scene, const struct blx__scene_service *service);
+bool __wrap_blx__scene_is_clear(
+	const struct blx__scene *scene, const struct blx__scene_service *service);
 
 static bool has_paused_copy(const char *name)
 {
@@ -24,7 +26,8 @@ static bool has_paused_copy(const char *name)
 	return has;
 }
 
-bool __wrap_blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service)
+bool __wrap_blx__scene_is_clear(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	if (sim_mutations.which == SIM_MUTATE_LATE_HANDOVER && has_paused_copy(service->name)) {
 		return false;
@@ -38,7 +41,7 @@ __typeof__(blx__scene_is_fenced) __real_blx__scene_is_fenced;
 __typeof__(blx__scene_is_fenced) __wrap_blx__scene_is_fenced;
 
 bool __wrap_blx__scene_is_fenced(
-	struct blx__scene *scene, const struct blx__scene_service *service, const char *node)
+	const struct blx__scene *scene, const struct blx__scene_service *service, const char *node)
 {
 	return !(sim_mutations.which == SIM_MUTATE_NO_FAILOVER && service->vm) &&
 	       __real_blx__scene_is_fenced(scene, service, node);
@@ -74,15 +77,18 @@ void __wrap_blx__hand_put(
 	}
 }
 
-void __real_blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves);
-void __wrap_blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves);
+void __real_blx__plan_migrations(const struct blx__scene *scene, struct blx__moves *moves);
+void __wrap_blx__plan_migrations(const struct blx__scene *scene, struct blx__moves *moves);
 
-void __wrap_blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves)
+void __wrap_blx__plan_migrations(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	size_t i;
 
 	for (i = 0; sim_mutations.which == SIM_MUTATE_UNSENT && i < scene->migrations_count; i++) {
-		scene->migrations[i]->record.sent = 1;
+		struct blx__scene_migration *migration =
+			scene->rolls[BLX__SCENE_MIGRATIONS].list[i];
+
+		migration->record.sent = 1;
 	}
 	__real_blx__plan_migrations(scene, moves);
 }

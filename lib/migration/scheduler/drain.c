@@ -79,7 +79,7 @@ static int64_t failed_at(
 
 /* Placement would choose the same broken target again, and each try stops the service. So the
  * nodes that fit take turns after a failure. */
-static bool choose_target(struct blx__scene *scene, const struct blx__scene_service *service,
+static bool choose_target(const struct blx__scene *scene, const struct blx__scene_service *service,
 	char ret_node[BLX_NAME_SIZE])
 {
 	int64_t oldest;
@@ -102,8 +102,8 @@ static bool choose_target(struct blx__scene *scene, const struct blx__scene_serv
 }
 
 /* The same for a drain that takes local data along. False also if the service has none. */
-static bool choose_for_copy(struct blx__scene *scene, const struct blx__scene_service *service,
-	char ret_node[BLX_NAME_SIZE])
+static bool choose_for_copy(const struct blx__scene *scene,
+	const struct blx__scene_service *service, char ret_node[BLX_NAME_SIZE])
 {
 	const struct blx__scene_node *from = blx__scene_owner_of(scene, service);
 	struct blx__hand hand;
@@ -158,7 +158,7 @@ static void fill(const struct blx__scene *scene, const struct blx__scene_service
 
 /* Plans a migration of a running service from its node to the best other one. False: no node
  * fits, or out of memory. */
-static bool plan_migration(struct blx__scene *scene, struct blx__moves *moves,
+static bool plan_migration(const struct blx__scene *scene, struct blx__moves *moves,
 	const struct blx__scene_service *service, const char *reason)
 {
 	BLX__CLEANUP_FREE struct blx__migration *migration = blx__malloc(sizeof *migration);
@@ -223,7 +223,8 @@ static const struct blx__scene_service *next_to_leave(const struct blx__scene *s
 	return next;
 }
 
-const char *blx__drain_obstacle(struct blx__scene *scene, const struct blx__scene_service *service)
+const char *blx__drain_obstacle(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	char node[BLX_NAME_SIZE];
 
@@ -241,7 +242,7 @@ const char *blx__drain_obstacle(struct blx__scene *scene, const struct blx__scen
 /* A dependent that cannot leave keeps nothing on the node. One that migrates may need the others
  * until it is ready at its target. */
 bool blx__drain_will_leave(
-	struct blx__scene *scene, const struct blx__scene_service *service, const char *node)
+	const struct blx__scene *scene, const struct blx__scene_service *service, const char *node)
 {
 	const struct blx__scene_deployment *deployment =
 		blx__scene_has_deployment(service) ? blx__scene_deployment_of(scene, service)
@@ -262,13 +263,13 @@ bool blx__drain_will_leave(
 		return true;
 	}
 	if (deployment != NULL) {
-		return !deployment->is_waiting && !service->is_suspended;
+		return !deployment->notes->is_waiting && !service->is_suspended;
 	}
 	return can_migrate(service) && blx__drain_obstacle(scene, service) == NULL;
 }
 
-static void plan_drains(
-	struct blx__scene *scene, struct blx__relocations relocations, struct blx__moves *moves)
+static void plan_drains(const struct blx__scene *scene, struct blx__relocations relocations,
+	struct blx__moves *moves)
 {
 	const struct blx__scene_service *service = NULL;
 	size_t i;
@@ -295,7 +296,8 @@ static void plan_drains(
 
 /* True if the service's own constraints do not hold on its node. Ignores room and health, which
  * other code handles, and ports: each of two services with one port would seem to be at fault. */
-static bool is_out_of_place(struct blx__scene *scene, const struct blx__scene_service *service)
+static bool is_out_of_place(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	const uint64_t others =
 		UINT64_C(1) << BLX__REASON_STATUS | UINT64_C(1) << BLX__REASON_HEALTH |
@@ -321,10 +323,10 @@ static bool is_out_of_place(struct blx__scene *scene, const struct blx__scene_se
 
 /* True if the leader may move the service off its node now. wait_ns: as for went_wrong(). */
 static bool is_movable(
-	struct blx__scene *scene, const struct blx__scene_service *service, int64_t wait_ns)
+	const struct blx__scene *scene, const struct blx__scene_service *service, int64_t wait_ns)
 {
 	return blx__scene_may_move(service, BLX__MOVE_REPLACED) &&
-	       (!service->moved || service->is_foreign) &&
+	       (!service->notes->moved || service->is_foreign) &&
 	       !blx__scene_is_lost(scene, service->owner) &&
 	       !blx__colocation_is_migrating(scene, service) &&
 	       !(can_migrate(service) && went_wrong(scene, service, wait_ns));
@@ -332,7 +334,7 @@ static bool is_movable(
 
 /* Only a service that runs can migrate. Another one is taken from its node, and then gets a place
  * like any other. Its failures may be those of the wrong node. False: no other node fits. */
-static bool relocate(struct blx__scene *scene, struct blx__moves *moves,
+static bool relocate(const struct blx__scene *scene, struct blx__moves *moves,
 	const struct blx__scene_service *service)
 {
 	char node[BLX_NAME_SIZE];
@@ -354,7 +356,7 @@ static bool relocate(struct blx__scene *scene, struct blx__moves *moves,
 	return true;
 }
 
-void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves)
+void blx__plan_rebalance(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	size_t left = scene->services_count < CHECKED_MAX ? scene->services_count : CHECKED_MAX;
 
@@ -363,7 +365,7 @@ void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves)
 	}
 	for (; left > 0; left--) {
 		const struct blx__scene_service *service =
-			scene->services[scene->next_checked++ % scene->services_count];
+			scene->services[scene->notes->next_checked++ % scene->services_count];
 
 		if (service->seen != BLX_SERVICE_UNKNOWN &&
 			is_movable(scene, service, AGAIN_AFTER_NS) &&
@@ -377,8 +379,8 @@ void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves)
 
 /* ---- the services of the table ---------------------------------------------------- */
 
-void blx__plan_relocations(
-	struct blx__scene *scene, struct blx__relocations relocations, struct blx__moves *moves)
+void blx__plan_relocations(const struct blx__scene *scene, struct blx__relocations relocations,
+	struct blx__moves *moves)
 {
 	size_t left = CHECKED_MAX;
 

@@ -7,6 +7,7 @@
 
 /* Returns why no migration takes a running service off its drained node, as a clause that follows
  * the service's name. NULL: one will. */
-const char *blx__drain_obstacle(struct blx__scene *scene, const struct blx__scene_service *service);
+const char *blx__drain_obstacle(
+	const struct blx__scene *scene, const struct blx__scene_service *service);
 
 #endif

@@ -60,7 +60,7 @@ static enum blx__presence presence_of(const struct blx__scene *scene,
 }
 
 /* Returns why the service stays on its node until an operator acts; NULL: it will leave. */
-static const char *obstacle_of_placed(struct blx__scene *scene,
+static const char *obstacle_of_placed(const struct blx__scene *scene,
 	const struct blx__scene_service *service, const struct blx__scene_node *node)
 {
 	const struct blx__scene_deployment *deployment =
@@ -85,7 +85,8 @@ static const char *obstacle_of_placed(struct blx__scene *scene,
 	}
 	if (blx__scene_has_deployment(service)) {
 		/* The address follows the copies, which say whether the drain goes on. */
-		return deployment != NULL && deployment->is_waiting ? "cannot be replaced" : NULL;
+		return deployment != NULL && deployment->notes->is_waiting ? "cannot be replaced"
+									   : NULL;
 	}
 	if (service->state == BLX_SERVICE_STARTING) {
 		return service->reason != BLX_REASON_NONE ? "does not finish its start" : NULL;
@@ -107,7 +108,7 @@ static const char *obstacle_of_moving(const struct blx__scene_service *service)
 		       : NULL;
 }
 
-static void add_service(struct blx__scene *scene, const struct blx__scene_service *service,
+static void add_service(const struct blx__scene *scene, const struct blx__scene_service *service,
 	const struct blx__scene_node *node, struct outcome *outcome)
 {
 	enum blx__presence presence = presence_of(scene, service, node);
@@ -156,7 +157,8 @@ static bool is_in_use(const struct blx__scene *scene, const struct blx__scene_no
 
 /* All that the cluster runs on a drained node is due. So only the step to Done visits every
  * service, and finds those that a client has put on the node. */
-static struct outcome judge_drain(struct blx__scene *scene, const struct blx__scene_node *node)
+static struct outcome judge_drain(
+	const struct blx__scene *scene, const struct blx__scene_node *node)
 {
 	struct outcome outcome = {.result = BLX__RESULT_DONE};
 	const struct blx__scene_service *service;
@@ -179,7 +181,7 @@ static struct outcome judge_drain(struct blx__scene *scene, const struct blx__sc
 	return outcome;
 }
 
-static void write_outcome(struct blx__scene *scene, const struct blx__scene_node *node,
+static void write_outcome(const struct blx__scene *scene, const struct blx__scene_node *node,
 	const struct outcome *outcome, struct blx__moves *moves)
 {
 	BLX__CLEANUP_FREE struct blx__host *record = NULL;
@@ -206,7 +208,7 @@ static void write_outcome(struct blx__scene *scene, const struct blx__scene_node
 	blx__free(record->extra);
 }
 
-void blx__plan_drain_outcomes(struct blx__scene *scene, struct blx__moves *moves)
+void blx__plan_drain_outcomes(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	if (!scene->has_leavers || scene->share.is_remote ||
 		blx__setting_of(scene->tree, BLX__SETTING_VERSION) < BLX__FORMAT_OUTCOMES) {

@@ -585,7 +585,7 @@ static void look_at(struct blx__migration_step *step)
 
 /* Each step rewrites the record of its service, so a second one for that service would fail. Many
  * requests for one service would thus use up the moves of each pass, and starve later deciders. */
-static void step_each(struct blx__scene *scene, struct blx__moves *moves, bool is_preparing)
+static void step_each(const struct blx__scene *scene, struct blx__moves *moves, bool is_preparing)
 {
 	for (size_t i = 0; i < scene->migrations_count && !blx__moves_full(moves); i++) {
 		struct blx__migration_step step = {.scene = scene,
@@ -598,14 +598,14 @@ static void step_each(struct blx__scene *scene, struct blx__moves *moves, bool i
 			(void)blx__migration_preparing_ns(&step);
 		}
 		if ((step.seen->record.state == BLX_MIGRATION_PREPARING) == is_preparing &&
-			(step.service == NULL || !step.service->moved) &&
+			(step.service == NULL || !step.service->notes->moved) &&
 			blx__scene_holds(scene, step.seen->record.service)) {
 			look_at(&step);
 		}
 	}
 }
 
-void blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves)
+void blx__plan_migrations(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	step_each(scene, moves, false); /* first, because their services may be down */
 	step_each(scene, moves, true);

@@ -251,7 +251,7 @@ bool blx__migration_awaits_pass(const struct blx__migration_step *step, bool fit
 {
 	const struct blx__scene_node *to = blx__scene_node_of(step->scene, step->seen->record.to);
 
-	return to != NULL && (to->taken || (!fits && to->chain.length > 0));
+	return to != NULL && (to->notes->taken || (!fits && to->notes->chain.length > 0));
 }
 
 bool blx__migration_reserve(struct blx__hand *hand, const char *to)

@@ -7,7 +7,7 @@
 
 /* One step of a migration, with its service. */
 struct blx__migration_step {
-	struct blx__scene *scene;
+	const struct blx__scene *scene;
 	const struct blx__scene_migration *seen;
 	const struct blx__scene_service *service; /* as the scene has it */
 	struct blx__moves *moves;

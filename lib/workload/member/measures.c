@@ -56,7 +56,7 @@ static void add_deployments(const struct blx__reconcile *reconcile, struct blx__
 
 	for (size_t i = 0; i < scene->deployments_count; i++) {
 		missing += leads ? blx__serving_count_missing(scene, scene->deployments[i]) : 0;
-		failed += scene->deployments[i]->has_failed;
+		failed += scene->deployments[i]->notes->has_failed;
 	}
 	blx__metric_begin(out, BLX__GAUGE, "deployment_copies_missing",
 		"Copies of deployments that are to run, but are not ready. Only on the leader.");
@@ -74,7 +74,7 @@ static void add_deployments(const struct blx__reconcile *reconcile, struct blx__
 /* The scene is current only on the leader. */
 static void add_jobs(const struct blx__reconcile *reconcile, struct blx__metrics *out)
 {
-	struct blx__scene_job *const *jobs = reconcile->scene.jobs;
+	const struct blx__scene_job *const *jobs = reconcile->scene.jobs;
 	bool leads = reconcile->term != 0 && reconcile->term != BLX__RECONCILE_REMOTE;
 	size_t count = leads && reconcile->is_prepared ? reconcile->scene.jobs_count : 0;
 

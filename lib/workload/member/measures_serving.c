@@ -69,7 +69,7 @@ size_t blx__serving_count_missing(
 	enum blx__verdict_cause cause;
 	size_t ready = count_ready(scene, deployment->name, &cause);
 
-	return deployment->wanted > ready ? deployment->wanted - ready : 0;
+	return deployment->notes->wanted > ready ? deployment->notes->wanted - ready : 0;
 }
 
 static void name_unserved(
@@ -93,7 +93,8 @@ void blx__serving_metrics(const struct blx__scene *scene, struct blx__metrics *o
 	for (size_t i = 0; scene != NULL && i < scene->deployments_count; i++) {
 		const struct blx__scene_deployment *deployment = scene->deployments[i];
 
-		if (deployment->wanted > 0 && count_ready(scene, deployment->name, &cause) == 0) {
+		if (deployment->notes->wanted > 0 &&
+			count_ready(scene, deployment->name, &cause) == 0) {
 			name_unserved(deployment->name, cause, &named, out);
 		}
 	}

@@ -372,7 +372,7 @@ static void look(const struct world *world, bool is_overdue)
 
 	leader_waits.now_ns = NOW_NS;
 	POST(blx__scene_look(&scene, world->tree, ++revision, NOW_NS, kept_ago, NULL) == 0);
-	scene.deployments[0]->rest_ns = 0;
+	scene.deployments[0]->notes->rest_ns = 0;
 	begin_rollout_wait(is_overdue ? NOW_NS : 0);
 	for (int i = 0; i < NUMBERS_MAX; i++) {
 		if (world->view.copies[i].run != NO_COPY) {

@@ -67,7 +67,7 @@ static bool are_uses_dead(
 	return true;
 }
 
-bool blx__boot_is_fenced(struct blx__scene *scene, const struct blx__scene_node *node)
+bool blx__boot_is_fenced(const struct blx__scene *scene, const struct blx__scene_node *node)
 {
 	int64_t silent_ns = scene->kept_ago(node->name, scene->data);
 
@@ -77,8 +77,8 @@ bool blx__boot_is_fenced(struct blx__scene *scene, const struct blx__scene_node 
 	       are_services_dead(scene, node, silent_ns) && are_uses_dead(scene, node, silent_ns);
 }
 
-void blx__boot_replace(struct blx__scene *scene, const struct blx__scene_node *node, int64_t boot,
-	struct blx__moves *moves)
+void blx__boot_replace(const struct blx__scene *scene, const struct blx__scene_node *node,
+	int64_t boot, struct blx__moves *moves)
 {
 	BLX__CLEANUP_FREE struct blx__host *record = blx__malloc(sizeof *record);
 	struct blx__hand hand;

@@ -15,11 +15,11 @@ int64_t blx__lease_boot_of(const struct blx__tree *tree, const struct blx__host 
 
 /* Returns whether the boot in the node's record can run no exclusive service any more, except one
  * that stays. The scene must have all that earlier leaders have committed. */
-bool blx__boot_is_fenced(struct blx__scene *scene, const struct blx__scene_node *node);
+bool blx__boot_is_fenced(const struct blx__scene *scene, const struct blx__scene_node *node);
 
 /* Adds the move that writes another boot into the node's record. No renewal is granted while that
  * move is in flight. */
-void blx__boot_replace(struct blx__scene *scene, const struct blx__scene_node *node, int64_t boot,
-	struct blx__moves *moves);
+void blx__boot_replace(const struct blx__scene *scene, const struct blx__scene_node *node,
+	int64_t boot, struct blx__moves *moves);
 
 #endif

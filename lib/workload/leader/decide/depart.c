@@ -81,7 +81,7 @@ static int end_reservations(
 
 /* True if no host will report what ran on the node: its member is gone, or a member of that name
  * waits to claim it (service/on_node.h). */
-static bool is_abandoned(struct blx__scene *scene, const char *name)
+static bool is_abandoned(const struct blx__scene *scene, const char *name)
 {
 	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
 
@@ -94,7 +94,7 @@ static bool is_abandoned(struct blx__scene *scene, const char *name)
 /* Marks services as stopped that had their last place on such a node, once their fence has passed.
  * The service's own record must say it, because the node's record, which has the length of the
  * fence, is about to be deleted or replaced. */
-static void settle(struct blx__scene *scene, struct blx__moves *moves)
+static void settle(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	struct blx__hand hand;
 	const struct blx__scene_service *service;
@@ -126,7 +126,7 @@ static bool is_needed_by(const struct blx__migration *migration, const char *nod
 /* True if a service may still run on the node or is to return there. The record is then still
  * needed: its lease length tells when services have stopped that the host did not report as
  * stopped. Without it, the longest lease would count. */
-static bool is_needed(struct blx__scene *scene, const char *node)
+static bool is_needed(const struct blx__scene *scene, const char *node)
 {
 	const struct blx__scene_service *service;
 	size_t i;
@@ -168,7 +168,7 @@ static bool release(struct blx__hand *hand, const char *node)
 
 /* A record lacks the id if the leader has not written it since cluster version 6, or if a client
  * has put the name into it. Returns false while such a record is left. */
-static bool release_all(struct blx__scene *scene, const char *node, struct blx__moves *moves)
+static bool release_all(const struct blx__scene *scene, const char *node, struct blx__moves *moves)
 {
 	bool is_done = true;
 
@@ -186,7 +186,7 @@ static bool release_all(struct blx__scene *scene, const char *node, struct blx__
 		}
 		has_changed = release(&hand, node);
 		is_done = is_done && !has_changed && hand.code != BLX_ENOMEM;
-		if (has_changed && !service->moved && !blx__moves_full(moves)) {
+		if (has_changed && !service->notes->moved && !blx__moves_full(moves)) {
 			blx__hand_end(&hand, moves, NULL);
 		} else {
 			blx__hand_drop(&hand);
@@ -258,8 +258,8 @@ static bool keeps_reservations(const struct blx__scene *scene, const struct blx_
 	       (scene->recovered || has_successor(scene, node));
 }
 
-static void look_at(struct blx__scene *scene, const struct blx__scene_node *node, bool is_free,
-	struct blx__moves *moves)
+static void look_at(const struct blx__scene *scene, const struct blx__scene_node *node,
+	bool is_free, struct blx__moves *moves)
 {
 	struct blx__hand hand;
 	size_t ended = 0;
@@ -285,7 +285,7 @@ static void look_at(struct blx__scene *scene, const struct blx__scene_node *node
 	blx__hand_end(&hand, moves, NULL);
 }
 
-void blx__plan_departed(struct blx__scene *scene, struct blx__moves *moves)
+void blx__plan_departed(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	size_t i;
 

@@ -53,11 +53,11 @@ static const char *cause_of(const struct blx__plan_node *node, const struct blx_
 	return row->active ? "the unit is still active there" : NULL;
 }
 
-static const struct blx__scene_gates *gates_of(struct blx__scene *scene)
+static const struct blx__scene_gates *gates_of(const struct blx__scene *scene)
 {
 	static const struct blx__unit_row inactive;
-	const blx_place_model *model = scene->model;
-	struct blx__scene_gates *gates = &scene->gates;
+	const blx_place_model *model = scene->notes->model;
+	struct blx__scene_gates *gates = &scene->notes->gates;
 
 	if (!gates->is_known) {
 		*gates = (struct blx__scene_gates){.is_known = true,
@@ -75,9 +75,9 @@ static const struct blx__scene_gates *gates_of(struct blx__scene *scene)
 
 /* Stops counting at count_max, because thousands of services may wait. */
 static struct wait wait_of(
-	struct blx__scene *scene, const struct blx__scene_service *service, size_t count_max)
+	const struct blx__scene *scene, const struct blx__scene_service *service, size_t count_max)
 {
-	const blx_place_model *model = scene->model;
+	const blx_place_model *model = scene->notes->model;
 	struct wait wait = {.count = 0};
 	size_t i;
 
@@ -100,7 +100,8 @@ static struct wait wait_of(
 	return wait;
 }
 
-bool blx__gates_are_confirmed(struct blx__scene *scene, const struct blx__scene_service *service)
+bool blx__gates_are_confirmed(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	const blx_place_model *model;
 
@@ -112,7 +113,7 @@ bool blx__gates_are_confirmed(struct blx__scene *scene, const struct blx__scene_
 }
 
 enum blx__adoption blx__gates_judge_adoption(
-	struct blx__scene *scene, const struct blx__scene_service *service)
+	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	const blx_place_model *model;
 	const struct blx__plan_node *node;
@@ -144,7 +145,8 @@ void blx__gates_stamp(
 	}
 }
 
-bool blx__gates_owner_lacks_unit(struct blx__scene *scene, const struct blx__scene_service *service)
+bool blx__gates_owner_lacks_unit(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	const blx_place_model *model;
 	const struct blx__plan_node *node;
@@ -162,8 +164,8 @@ bool blx__gates_owner_lacks_unit(struct blx__scene *scene, const struct blx__sce
 		       blx__program_on_owner(scene, service) == BLX__DELIVERY_FAILED);
 }
 
-bool blx__gates_owner_lacks_port(struct blx__scene *scene, const struct blx__scene_service *service,
-	char ret_detail[BLX__DETAIL_MAX])
+bool blx__gates_owner_lacks_port(const struct blx__scene *scene,
+	const struct blx__scene_service *service, char ret_detail[BLX__DETAIL_MAX])
 {
 	const blx_place_model *model;
 	const struct blx__plan_node *node;
@@ -194,7 +196,7 @@ bool blx__gates_owner_lacks_port(struct blx__scene *scene, const struct blx__sce
 /* ---- explanations ---------------------------------------------------------------- */
 
 /* Returns false if there is nothing to say yet. */
-static bool explain_wait(struct blx__scene *scene, const struct blx__scene_service *service,
+static bool explain_wait(const struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__why *ret_why)
 {
 	char others[48] = "";
@@ -277,7 +279,7 @@ static bool explain_stopped(const blx_place_model *model, const struct blx__scen
 }
 
 /* Writes the explanation, if any, and the digest that is due. */
-static void update(struct blx__scene *scene, const struct blx__scene_service *service,
+static void update(const struct blx__scene *scene, const struct blx__scene_service *service,
 	const struct blx__why *why, struct blx__moves *moves)
 {
 	struct blx__hand hand;
@@ -297,13 +299,13 @@ static void update(struct blx__scene *scene, const struct blx__scene_service *se
 }
 
 /* While a silent host may run the service, stay.c explains that, and would write it again. */
-static bool may_explain(struct blx__scene *scene, const struct blx__scene_service *service)
+static bool may_explain(const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	return service->owner[0] == '\0' &&
 	       (service->reason != BLX_REASON_NODE_SILENT || blx__scene_is_clear(scene, service));
 }
 
-void blx__plan_gates(struct blx__scene *scene, struct blx__moves *moves)
+void blx__plan_gates(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	const struct blx__roll *services = &scene->rolls[BLX__SCENE_SERVICES];
 	const struct blx__scene_service *service;
@@ -311,8 +313,10 @@ void blx__plan_gates(struct blx__scene *scene, struct blx__moves *moves)
 	size_t passed = 0;
 
 	/* In turn, or records that are right already would use up each pass. */
-	while (scene->has_unit_reports && scene->has_model && left > 0 && !blx__moves_full(moves) &&
-		(service = blx__roll_next_due(services, scene->next_explained, &passed)) != NULL) {
+	while (scene->has_unit_reports && scene->notes->has_model && left > 0 &&
+		!blx__moves_full(moves) &&
+		(service = blx__roll_next_due(services, scene->notes->next_explained, &passed)) !=
+			NULL) {
 		struct blx__why why;
 		bool has_why;
 
@@ -320,12 +324,13 @@ void blx__plan_gates(struct blx__scene *scene, struct blx__moves *moves)
 			continue;
 		}
 		has_why = may_explain(scene, service) &&
-			  (service->gate_token != 0 ? explain_wait(scene, service, &why)
-						    : explain_stopped(scene->model, service, &why));
+			  (service->gate_token != 0
+					  ? explain_wait(scene, service, &why)
+					  : explain_stopped(scene->notes->model, service, &why));
 		if (has_why || service->gate_digest_due != 0) {
 			update(scene, service, has_why ? &why : NULL, moves);
 			left--;
 		}
 	}
-	scene->next_explained += passed;
+	scene->notes->next_explained += passed;
 }

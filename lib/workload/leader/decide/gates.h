@@ -13,7 +13,8 @@
 #include "workload/leader/decide/hand.h"
 
 /* Returns whether the service, which has no owner, needs no further confirmation to start. */
-bool blx__gates_are_confirmed(struct blx__scene *scene, const struct blx__scene_service *service);
+bool blx__gates_are_confirmed(
+	const struct blx__scene *scene, const struct blx__scene_service *service);
 
 enum blx__adoption {
 	BLX__ADOPTION_PENDING, /* its owner has not said yet whether the unit runs there */
@@ -23,7 +24,7 @@ enum blx__adoption {
 
 /* Judges a service that was adopted, and has no token yet. */
 enum blx__adoption blx__gates_judge_adoption(
-	struct blx__scene *scene, const struct blx__scene_service *service);
+	const struct blx__scene *scene, const struct blx__scene_service *service);
 
 /* Notes in the service's record that its unit needs no further confirmation. */
 void blx__gates_stamp(
@@ -32,11 +33,11 @@ void blx__gates_stamp(
 /* Returns whether the service has failed on its owner, which reports that it cannot run the
  * unit. */
 bool blx__gates_owner_lacks_unit(
-	struct blx__scene *scene, const struct blx__scene_service *service);
+	const struct blx__scene *scene, const struct blx__scene_service *service);
 
 /* Returns whether the service has failed or runs without being ready, and its owner reports that
  * another server has its port. Writes that as the cause of a move. */
-bool blx__gates_owner_lacks_port(struct blx__scene *scene, const struct blx__scene_service *service,
-	char ret_detail[BLX__DETAIL_MAX]);
+bool blx__gates_owner_lacks_port(const struct blx__scene *scene,
+	const struct blx__scene_service *service, char ret_detail[BLX__DETAIL_MAX]);
 
 #endif

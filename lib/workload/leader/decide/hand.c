@@ -36,13 +36,13 @@ void blx__hand_note(struct blx__hand *hand, int code)
 	hand->code = hand->code != 0 ? hand->code : code;
 }
 
-void blx__hand_begin_bare(struct blx__hand *hand, struct blx__scene *scene)
+void blx__hand_begin_bare(struct blx__hand *hand, const struct blx__scene *scene)
 {
 	*hand = (struct blx__hand){.scene = scene};
 	blx__txn_init(&hand->txn);
 }
 
-void blx__hand_begin_for(struct blx__hand *hand, struct blx__scene *scene, const char *name)
+void blx__hand_begin_for(struct blx__hand *hand, const struct blx__scene *scene, const char *name)
 {
 	blx__hand_begin_bare(hand, scene);
 	blx__name_set(hand->name, name);
@@ -70,7 +70,7 @@ void blx__hand_stamp(struct blx__hand *hand)
 	}
 }
 
-bool blx__hand_begin(struct blx__hand *hand, struct blx__scene *scene, const char *name)
+bool blx__hand_begin(struct blx__hand *hand, const struct blx__scene *scene, const char *name)
 {
 	*hand = (struct blx__hand){.scene = scene};
 	blx__name_set(hand->name, name);
@@ -104,9 +104,9 @@ void blx__hand_occupy(struct blx__hand *hand, const char *name)
 		blx__hand_note(hand, BLX_ENOMEM);
 		return;
 	}
-	PRE(!hand->occupied->taken);
-	hand->occupied->taken = true;
-	hand->scene->has_taken = true;
+	PRE(!hand->occupied->notes->taken);
+	hand->occupied->notes->taken = true;
+	hand->scene->notes->has_taken = true;
 }
 
 void blx__hand_rely_on(struct blx__hand *hand, const char *name)
@@ -293,7 +293,7 @@ void blx__hand_place(struct blx__hand *hand)
 
 void blx__hand_remember(struct blx__hand *hand, const char *id, const struct blx__migration *record)
 {
-	struct blx__scene *scene = hand->scene;
+	const struct blx__scene *scene = hand->scene;
 	struct blx__migration there;
 	uint64_t revision;
 
@@ -301,14 +301,14 @@ void blx__hand_remember(struct blx__hand *hand, const char *id, const struct blx
 	(void)blx__scene_read(scene, BLX_RECORD_MIGRATED, id, &there, &revision);
 	blx__free(there.extra);
 	blx__hand_put(hand, BLX_RECORD_MIGRATED, id, record, revision);
-	INVARIANT(scene->migrated_gone <= scene->migrated_count);
-	scene->migrated_new++;
-	while (scene->migrated_gone < scene->migrated_count &&
-		scene->migrated_count - scene->migrated_gone + scene->migrated_new >
+	INVARIANT(scene->notes->migrated_gone <= scene->migrated_count);
+	scene->notes->migrated_new++;
+	while (scene->notes->migrated_gone < scene->migrated_count &&
+		scene->migrated_count - scene->notes->migrated_gone + scene->notes->migrated_new >
 			BLX__MIGRATED_MAX) {
-		blx__hand_delete(
-			hand, BLX_RECORD_MIGRATED, scene->migrated[scene->migrated_gone]->id);
-		scene->migrated_gone++;
+		blx__hand_delete(hand, BLX_RECORD_MIGRATED,
+			scene->migrated[scene->notes->migrated_gone]->id);
+		scene->notes->migrated_gone++;
 	}
 }
 

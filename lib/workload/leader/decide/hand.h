@@ -99,14 +99,14 @@ void blx__service_revoke(struct blx__service *service);
 /* ---- a step as a transaction ----------------------------------------------------------- */
 
 struct blx__hand {
-	struct blx__scene *scene;
+	const struct blx__scene *scene;
 	struct blx__service
 		*service; /* owned; the record to change; NULL: the step is for no service */
 	char name[BLX_NAME_SIZE];
 	uint64_t revision;
 	struct blx__txn txn;
-	struct blx__scene_node *occupied; /* borrowed; NULL: it claims no capacity */
-	int code;                         /* the first error */
+	const struct blx__scene_node *occupied; /* borrowed; NULL: it claims no capacity */
+	int code;                               /* the first error */
 	bool ignores_units; /* for blx__hand_choose(), as in struct blx__place_request */
 	bool ignores_takers;
 	bool ignores_ports;
@@ -117,12 +117,12 @@ struct blx__hand {
 
 /* Starts a step for a service. False: out of memory, or no such record; the hand must then not
  * be ended or dropped. */
-bool blx__hand_begin(struct blx__hand *hand, struct blx__scene *scene, const char *name);
+bool blx__hand_begin(struct blx__hand *hand, const struct blx__scene *scene, const char *name);
 /* Starts a step that is for no service. */
-void blx__hand_begin_bare(struct blx__hand *hand, struct blx__scene *scene);
+void blx__hand_begin_bare(struct blx__hand *hand, const struct blx__scene *scene);
 
 /* Starts a step for the records of a name, without a change of the service's own. */
-void blx__hand_begin_for(struct blx__hand *hand, struct blx__scene *scene, const char *name);
+void blx__hand_begin_for(struct blx__hand *hand, const struct blx__scene *scene, const char *name);
 
 /* Returns the revision for blx__service_give() and its like. */
 uint64_t blx__hand_revision(const struct blx__hand *hand);

@@ -81,7 +81,7 @@ static void accept(struct blx__hand *hand, enum blx__adoption adoption)
 	}
 }
 
-void blx__plan_heal(struct blx__scene *scene, const struct blx__scene_service *service,
+void blx__plan_heal(const struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves)
 {
 	bool stray = blx__heal_is_stray(scene, service);
@@ -118,8 +118,8 @@ void blx__plan_heal(struct blx__scene *scene, const struct blx__scene_service *s
 /* Removes nodes whose members were removed from the service's list "left". An operator who removes
  * a member confirms that its host is off; nobody else could report that the service has stopped
  * there. */
-static void forget_departed(struct blx__scene *scene, const struct blx__scene_service *service,
-	struct blx__moves *moves)
+static void forget_departed(const struct blx__scene *scene,
+	const struct blx__scene_service *service, struct blx__moves *moves)
 {
 	struct blx__hand hand;
 	bool changed = false;
@@ -148,7 +148,7 @@ static void forget_departed(struct blx__scene *scene, const struct blx__scene_se
 	}
 }
 
-void blx__plan_words(struct blx__scene *scene, struct blx__moves *moves)
+void blx__plan_words(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	const struct blx__scene_service *service;
 
@@ -162,8 +162,8 @@ void blx__plan_words(struct blx__scene *scene, struct blx__moves *moves)
 	}
 }
 
-static void delete_placement(struct blx__scene *scene, const struct blx__scene_placement *placement,
-	struct blx__moves *moves)
+static void delete_placement(const struct blx__scene *scene,
+	const struct blx__scene_placement *placement, struct blx__moves *moves)
 {
 	struct blx__hand hand;
 
@@ -175,7 +175,7 @@ static void delete_placement(struct blx__scene *scene, const struct blx__scene_p
 }
 
 /* The scene omits a service whose record is invalid, but that record still stops the step. */
-static bool is_unreadable(struct blx__scene *scene, const char *name)
+static bool is_unreadable(const struct blx__scene *scene, const char *name)
 {
 	struct blx__key key;
 
@@ -183,7 +183,7 @@ static bool is_unreadable(struct blx__scene *scene, const char *name)
 	       blx__tree_get(scene->tree, key.bytes, key.len) != NULL;
 }
 
-void blx__plan_orphans(struct blx__scene *scene, struct blx__moves *moves)
+void blx__plan_orphans(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	const struct blx__scene_placement *placement;
 
@@ -197,7 +197,7 @@ void blx__plan_orphans(struct blx__scene *scene, struct blx__moves *moves)
 	}
 }
 
-void blx__plan_outcomes(struct blx__scene *scene, struct blx__moves *moves)
+void blx__plan_outcomes(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	const struct blx__scene_service *service;
 	struct blx__hand hand;

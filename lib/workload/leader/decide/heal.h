@@ -32,7 +32,7 @@ static inline bool blx__heal_has_returned(
 bool blx__heal_is_due(const struct blx__scene_service *service);
 
 /* Corrects all of these in one step. */
-void blx__plan_heal(struct blx__scene *scene, const struct blx__scene_service *service,
+void blx__plan_heal(const struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves);
 
 #endif

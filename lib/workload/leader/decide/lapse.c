@@ -79,8 +79,8 @@ static void note_service(const struct blx__scene *scene, const struct blx__scene
 	}
 }
 
-static void fence(struct blx__scene *scene, const struct blx__scene_node *node, int64_t stop_ms,
-	struct blx__moves *moves)
+static void fence(const struct blx__scene *scene, const struct blx__scene_node *node,
+	int64_t stop_ms, struct blx__moves *moves)
 {
 	BLX__CLEANUP_FREE struct blx__host *info = blx__malloc(sizeof *info);
 	int64_t next = (int64_t)scene->revision + 1; /* also greater than in a removed record */
@@ -101,7 +101,7 @@ static void fence(struct blx__scene *scene, const struct blx__scene_node *node, 
 	blx__free(info->extra);
 }
 
-void blx__plan_lapses(struct blx__scene *scene, struct blx__moves *moves)
+void blx__plan_lapses(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	BLX__CLEANUP_FREE struct lapse *lapses = NULL;
 	const struct blx__scene_service *service;

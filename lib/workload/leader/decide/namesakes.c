@@ -20,7 +20,7 @@
 #include <string.h>
 
 /* Returns the member that has the node; 0: none. */
-static int64_t member_of(struct blx__scene *scene, const char *name)
+static int64_t member_of(const struct blx__scene *scene, const char *name)
 {
 	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
 
@@ -28,7 +28,7 @@ static int64_t member_of(struct blx__scene *scene, const char *name)
 }
 
 /* Returns a node that has another member than the record says, borrowed from it. NULL: none. */
-static const char *find_replaced(struct blx__scene *scene, const struct blx__service *service)
+static const char *find_replaced(const struct blx__scene *scene, const struct blx__service *service)
 {
 	for (size_t i = 0; i < service->node_members_count; i++) {
 		const char *node = service->node_members[i].node;
@@ -42,7 +42,7 @@ static const char *find_replaced(struct blx__scene *scene, const struct blx__ser
 }
 
 /* Most records have only the id of their last node, and need not be decoded. */
-void blx__scene_check_hosts(struct blx__scene *scene, struct blx__scene_service *service)
+void blx__scene_check_hosts(const struct blx__scene *scene, struct blx__scene_service *service)
 {
 	BLX__CLEANUP_FREE struct blx__service *record = NULL;
 	uint64_t revision;
@@ -178,7 +178,7 @@ static void forget_host(struct blx__hand *hand, const char *replaced)
 	}
 }
 
-void blx__plan_namesakes(struct blx__scene *scene, struct blx__moves *moves)
+void blx__plan_namesakes(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	const struct blx__scene_service *service;
 
@@ -186,7 +186,7 @@ void blx__plan_namesakes(struct blx__scene *scene, struct blx__moves *moves)
 		struct blx__hand hand;
 		const char *node;
 
-		if (service->open_columns != 0 || service->moved ||
+		if (service->open_columns != 0 || service->notes->moved ||
 			!blx__service_may_need(scene, service, BLX__ACT_FORGET_HOST) ||
 			!blx__hand_begin(&hand, scene, service->name)) {
 			continue;

@@ -18,10 +18,10 @@
 
 /* One node with an agent, in one pass. */
 struct target {
-	struct blx__scene *scene;
+	const struct blx__scene *scene;
 	const struct blx__power_view *view;
 	const struct blx__power_member *member;
-	struct blx__scene_node *node;
+	const struct blx__scene_node *node;
 };
 
 static int64_t lease_left_ns(const struct blx__scene *scene, const struct blx__scene_node *node)
@@ -294,8 +294,8 @@ static bool target_decide(const struct target *target, struct blx__moves *moves)
 	return has_changed;
 }
 
-int64_t blx__plan_power(
-	struct blx__scene *scene, const struct blx__power_view *view, struct blx__moves *moves)
+int64_t blx__plan_power(const struct blx__scene *scene, const struct blx__power_view *view,
+	struct blx__moves *moves)
 {
 	int64_t next_ns = INT64_MAX;
 	bool has_moved = false;

@@ -26,7 +26,7 @@ struct blx__power_view {
 /* Writes at most one order, because the next one must see it. Call only on a leader that has
  * applied all entries of earlier ones. Returns in how many ns the next lease may expire; INT64_MAX:
  * none. */
-int64_t blx__plan_power(
-	struct blx__scene *scene, const struct blx__power_view *view, struct blx__moves *moves);
+int64_t blx__plan_power(const struct blx__scene *scene, const struct blx__power_view *view,
+	struct blx__moves *moves);
 
 #endif

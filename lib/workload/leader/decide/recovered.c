@@ -45,7 +45,7 @@ static void describe_wait(const struct blx__scene *scene, char ret_text[BLX__DET
 }
 
 /* The value of the key tells an operator what the services wait for. */
-static void explain_wait(struct blx__scene *scene, struct blx__moves *moves)
+static void explain_wait(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	struct blx__txn_line line = {.kind = BLX__TXN_IF_REVISION,
 		.key = (const uint8_t *)BLX__RECOVER_FENCE_KEY,
@@ -71,7 +71,7 @@ static void explain_wait(struct blx__scene *scene, struct blx__moves *moves)
 	blx__hand_end(&hand, moves, NULL);
 }
 
-void blx__plan_recovered(struct blx__scene *scene, struct blx__moves *moves)
+void blx__plan_recovered(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	struct blx__txn_line line = {.kind = BLX__TXN_DELETE,
 		.key = (const uint8_t *)BLX__RECOVER_FENCE_KEY,

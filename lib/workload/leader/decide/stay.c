@@ -129,7 +129,7 @@ enum blx__stay_state blx__stay_state_of(const struct blx__scene *scene,
 	return service->is_suspended ? BLX__STAY_IS_SUSPENDED : BLX__STAY_IS_NONE;
 }
 
-void blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *service,
+void blx__plan_stay(const struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves)
 {
 	const struct blx__scene_node *node = blx__scene_owner_of(scene, service);
@@ -159,8 +159,8 @@ void blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *s
 	blx__hand_end(&hand, moves, NULL);
 }
 
-void blx__plan_maintenance_end(struct blx__scene *scene, const struct blx__scene_service *service,
-	struct blx__moves *moves)
+void blx__plan_maintenance_end(const struct blx__scene *scene,
+	const struct blx__scene_service *service, struct blx__moves *moves)
 {
 	struct blx__hand hand;
 

@@ -21,12 +21,12 @@ enum blx__stay_state blx__stay_state_of(const struct blx__scene *scene,
 
 /* Grants the waiver, follows the maintenance of the node and an operator's confirmation, and says
  * in the record what the service waits for. */
-void blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *service,
+void blx__plan_stay(const struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves);
 
 /* A node's maintenance holds a service only while that node has the service, or may still run it.
  * Ends it for a service that is clear, by whatever way the service has lost its owner. */
-void blx__plan_maintenance_end(struct blx__scene *scene, const struct blx__scene_service *service,
-	struct blx__moves *moves);
+void blx__plan_maintenance_end(const struct blx__scene *scene,
+	const struct blx__scene_service *service, struct blx__moves *moves);
 
 #endif

@@ -41,7 +41,7 @@ static bool is_after(const struct blx__scene *scene, const struct blx__scene_ser
 
 /* All that the cluster runs on a drained node is due. A colocation's migration has its own order.
  * A run that has not begun may be waiting for the service. */
-static const struct blx__scene_service *first_dependent(struct blx__scene *scene,
+static const struct blx__scene_service *first_dependent(const struct blx__scene *scene,
 	const struct blx__scene_service *service, const char *node, blx__will_leave *will_leave)
 {
 	uint64_t mask = service->has_colocation
@@ -63,7 +63,7 @@ static const struct blx__scene_service *first_dependent(struct blx__scene *scene
 }
 
 /* Two colocations may each have a service that is "after" one of the other. */
-bool blx__awaits_dependent(struct blx__scene *scene, const struct blx__scene_service *service,
+bool blx__awaits_dependent(const struct blx__scene *scene, const struct blx__scene_service *service,
 	blx__will_leave *will_leave)
 {
 	const struct blx__scene_service *at = service;

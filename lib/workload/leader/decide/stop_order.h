@@ -18,12 +18,12 @@ static inline uint64_t blx__after_bit(const char *name)
 
 /* Returns whether the service is still to leave the node, and needs no operator for that. */
 typedef bool blx__will_leave(
-	struct blx__scene *scene, const struct blx__scene_service *service, const char *node);
+	const struct blx__scene *scene, const struct blx__scene_service *service, const char *node);
 
 /* Returns whether the service must stay on its node for now, because another one that is "after" it
  * or its colocation or deployment will leave first. Services that wait for each other do not wait.
  */
-bool blx__awaits_dependent(struct blx__scene *scene, const struct blx__scene_service *service,
+bool blx__awaits_dependent(const struct blx__scene *scene, const struct blx__scene_service *service,
 	blx__will_leave *will_leave);
 
 #endif

@@ -215,8 +215,8 @@ bool blx__hand_take_unit(struct blx__hand *hand, struct blx__why *ret_why)
 /* ---- all uses ------------------------------------------------------------------- */
 
 /* revision: of the service; 0: there is none. */
-static void correct(
-	struct blx__scene *scene, const char *name, uint64_t revision, struct blx__moves *moves)
+static void correct(const struct blx__scene *scene, const char *name, uint64_t revision,
+	struct blx__moves *moves)
 {
 	struct blx__hand hand;
 
@@ -231,7 +231,7 @@ static void correct(
 	blx__hand_drop(&hand);
 }
 
-void blx__plan_uses(struct blx__scene *scene, struct blx__moves *moves)
+void blx__plan_uses(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	size_t i = 0;
 	size_t k = 0;

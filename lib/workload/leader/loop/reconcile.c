@@ -69,7 +69,7 @@ static uint64_t soon_ns(const struct blx__reconcile *reconcile)
 	uint64_t ns = BACKLOG_NS +
 		      VISIT_NS * (scene->rolls[BLX__SCENE_SERVICES].due_count + scene->nodes_count);
 
-	return scene->backlog >= BACKLOG_MIN && ns < SOON_NS ? ns : SOON_NS;
+	return scene->notes->backlog >= BACKLOG_MIN && ns < SOON_NS ? ns : SOON_NS;
 }
 
 static uint64_t pause_ns_of(const struct blx__reconcile *reconcile)
@@ -209,7 +209,8 @@ static int64_t silence_ns_of(const struct blx__health_limits *limits, int health
 
 /* Returns why the host has no lease that it can use; NULL: it may have one. Before its first
  * renewal with this leader, a healthy node gets the time of a lease, and no other node heals. */
-static const char *lease_fault_of(struct blx__reconcile *reconcile, struct blx__scene_node *node)
+static const char *lease_fault_of(
+	struct blx__reconcile *reconcile, const struct blx__scene_node *node)
 {
 	const struct blx__reconcile_ops *ops = reconcile->ops;
 	const char *told =
@@ -251,7 +252,7 @@ static void judge_attestation(struct blx__reconcile *reconcile, const struct blx
  * on. Otherwise each election would make a dead node Active. Only the record's health and status
  * follow from these ages: fences use kept_ago_ns(), which no record makes too long. */
 static struct blx__node_heard heard_of(
-	struct blx__reconcile *reconcile, struct blx__scene_node *node)
+	struct blx__reconcile *reconcile, const struct blx__scene_node *node)
 {
 	uint64_t heard_ns = 0;
 	uint64_t member = reconcile->ops->member(node->name, &heard_ns, reconcile->data);
@@ -329,7 +330,7 @@ static void look_at_nodes(struct blx__reconcile *reconcile, uint64_t passed_ns)
 	}
 	for (; count > 0 && reconcile->under_way < BLX__RECONCILE_MAX; count--) {
 		size_t i = reconcile->next_node < scene->nodes_count ? reconcile->next_node : 0;
-		struct blx__scene_node *node = scene->nodes[i];
+		const struct blx__scene_node *node = scene->nodes[i];
 		struct blx__node_heard heard = heard_of(reconcile, node);
 
 		if (failover_ns != 0) {

@@ -93,14 +93,14 @@ static void compare(void)
 	size_t i;
 
 	blx__scene_init(&fresh, &waits);
-	fresh.next_checked = kept.next_checked;
+	fresh.notes->next_checked = kept.notes->next_checked;
 	cr_assert(look(&fresh));
 	blx__queue_fill(&fresh);
 	for (i = 0; i < BLX__SCENE_ROLLS; i++) {
 		cr_assert_eq(kept.rolls[i].count, fresh.rolls[i].count);
 		cr_assert_eq(kept.rolls[i].counted, fresh.rolls[i].counted);
 	}
-	churn_compare(kept.model, fresh.model);
+	churn_compare(kept.notes->model, fresh.notes->model);
 	cr_assert_eq(decide(&kept), decide(&fresh));
 	blx__scene_finish(&fresh);
 }
@@ -115,8 +115,8 @@ static void churn(unsigned names, unsigned rounds, bool is_scarce)
 			apply(churn_next(names));
 		}
 		scarce_begin(is_scarce && rounds % 2 == 0 ? churn_below(300) : 0);
-		if (kept.model != NULL) {
-			churn_by_hand(kept.model);
+		if (kept.notes->model != NULL) {
+			churn_by_hand(kept.notes->model);
 		}
 		ok = look(&kept);
 		cr_assert(scarce_end().failed || ok);
@@ -158,7 +158,7 @@ Test(scene, the_names_of_removed_records_do_not_pile_up, .init = begin, .fini = 
 		put_many("reservations", i, i + 1, "{\"node\":\"n\"}");
 		put_many("reservations", i, i + 1, "");
 	}
-	cr_assert_lt(kept.model->words.count, 100);
+	cr_assert_lt(kept.notes->model->words.count, 100);
 }
 
 Test(scene, one_change_among_many_records_costs_few_allocations, .init = begin, .fini = end)
@@ -173,7 +173,7 @@ Test(scene, the_removal_of_many_nodes_makes_the_model_read_the_rest, .init = beg
 {
 	put_many("nodes", 0, 2000, "{}");
 	put_many("nodes", 0, 1000, "");
-	cr_assert_eq(kept.model->shifted, 0);
+	cr_assert_eq(kept.notes->model->shifted, 0);
 	compare();
 }
 

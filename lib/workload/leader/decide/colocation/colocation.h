@@ -9,7 +9,7 @@
 #include "workload/leader/decide/place/assign.h"
 
 /* Decides for a member that needs a place: it is clear, or its owner is lost and fenced. */
-enum blx__placed blx__colocation_place(struct blx__scene *scene,
+enum blx__placed blx__colocation_place(const struct blx__scene *scene,
 	const struct blx__scene_service *service, struct blx__moves *moves);
 
 #endif

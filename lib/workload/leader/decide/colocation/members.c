@@ -10,15 +10,15 @@
 #include <string.h>
 
 #define FOREACH_OF(other, scene, service)                                                          \
-	for (struct blx__scene_service * (other) = next_of(scene, service, ""); (other) != NULL;   \
-		(other) = next_of(scene, service, (other)->name))
+	for (const struct blx__scene_service *(other) = next_of(scene, service, "");               \
+		(other) != NULL; (other) = next_of(scene, service, (other)->name))
 
 /* Returns the member of the service's colocation whose name follows the given one. */
-static struct blx__scene_service *next_of(
+static const struct blx__scene_service *next_of(
 	const struct blx__scene *scene, const struct blx__scene_service *service, const char *after)
 {
-	struct blx__scene_service *next = NULL;
-	struct blx__scene_service *other;
+	const struct blx__scene_service *next = NULL;
+	const struct blx__scene_service *other;
 
 	BLX__FOREACH_INDEXED (
 		other, scene, BLX__SERVICES_BY_COLOCATION, blx__index_key(service->colocation)) {
@@ -51,15 +51,14 @@ bool blx__colocation_is_migrating(
 			return true;
 		}
 	}
-	return blx__scene_is_colocated(scene, service) && service->is_planned;
+	return blx__scene_is_colocated(scene, service) && service->notes->is_planned;
 }
 
 void blx__colocation_note_planned(
-	struct blx__scene *scene, const struct blx__scene_service *service)
+	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	FOREACH_OF (other, scene, service) {
-		other->is_planned = true;
-		blx__roll_wake(&scene->rolls[BLX__SCENE_SERVICES], other);
+		blx__scene_note_service(scene, other)->is_planned = true;
 	}
 }
 
@@ -101,7 +100,7 @@ static void rank(struct blx__colocation *colocation)
 	}
 }
 
-bool blx__colocation_begin_with(struct blx__colocation *colocation, struct blx__scene *scene,
+bool blx__colocation_begin_with(struct blx__colocation *colocation, const struct blx__scene *scene,
 	const struct blx__scene_service *const *entries, size_t count)
 {
 	PRE(count > 0 && count <= BLX__COLOCATION_MAX);
@@ -121,7 +120,7 @@ bool blx__colocation_begin_with(struct blx__colocation *colocation, struct blx__
 }
 
 /* Two raft groups can each accept one service too many. The step then lacks the last ones. */
-bool blx__colocation_begin(struct blx__colocation *colocation, struct blx__scene *scene,
+bool blx__colocation_begin(struct blx__colocation *colocation, const struct blx__scene *scene,
 	const struct blx__scene_service *service)
 {
 	const struct blx__scene_service *entries[BLX__COLOCATION_MAX];
@@ -164,7 +163,7 @@ bool blx__colocation_is_busy(struct blx__colocation *colocation)
 	BLX__COLOCATION_FOREACH (member, colocation) {
 		const struct blx__scene_service *entry = member->entry;
 
-		if (entry->migration[0] != '\0' || (entry->moved && !entry->is_foreign)) {
+		if (entry->migration[0] != '\0' || (entry->notes->moved && !entry->is_foreign)) {
 			return true;
 		}
 	}
@@ -204,7 +203,7 @@ bool blx__colocation_fits(struct blx__colocation *colocation, struct blx__coloca
 	return false;
 }
 
-static bool is_settled(struct blx__scene *scene, const struct blx__scene_service *service)
+static bool is_settled(const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	return (service->obstacles & BLX__OBSTACLE_UNPLACED) == 0 &&
 	       !blx__scene_is_lost(scene, service->owner);
@@ -263,7 +262,8 @@ bool blx__colocation_may_leave(
 		(struct blx__colocation_fit){.only = other, .avoid = node}, ret_other, &why);
 }
 
-bool blx__colocation_is_astray(struct blx__scene *scene, const struct blx__scene_service *service)
+bool blx__colocation_is_astray(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	struct blx__colocation colocation;
 	bool is_split = false;
@@ -284,7 +284,7 @@ bool blx__colocation_is_astray(struct blx__scene *scene, const struct blx__scene
 	return home != NULL && strcmp(home, service->owner) != 0;
 }
 
-bool blx__choose_other(struct blx__scene *scene, const struct blx__scene_service *service,
+bool blx__choose_other(const struct blx__scene *scene, const struct blx__scene_service *service,
 	char ret_node[BLX_NAME_SIZE])
 {
 	struct blx__colocation colocation;
@@ -305,7 +305,7 @@ bool blx__choose_other(struct blx__scene *scene, const struct blx__scene_service
 }
 
 bool blx__is_alternative(
-	struct blx__scene *scene, const struct blx__scene_service *service, const char *node)
+	const struct blx__scene *scene, const struct blx__scene_service *service, const char *node)
 {
 	struct blx__colocation colocation;
 	char chosen[BLX_NAME_SIZE];

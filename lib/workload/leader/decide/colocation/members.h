@@ -20,7 +20,7 @@ struct blx__colocated {
 };
 
 struct blx__colocation {
-	struct blx__scene *scene;
+	const struct blx__scene *scene;
 	size_t count;
 	struct blx__colocated members[BLX__COLOCATION_MAX]; /* by rank */
 };
@@ -42,13 +42,13 @@ bool blx__colocation_is_migrating(
 	const struct blx__scene *scene, const struct blx__scene_service *service);
 /* Notes that this look requests one. */
 void blx__colocation_note_planned(
-	struct blx__scene *scene, const struct blx__scene_service *service);
+	const struct blx__scene *scene, const struct blx__scene_service *service);
 
 /* Begin a step for the service's colocation, or for these services. False: out of memory. Otherwise
  * end or drop the step. */
-bool blx__colocation_begin(struct blx__colocation *colocation, struct blx__scene *scene,
+bool blx__colocation_begin(struct blx__colocation *colocation, const struct blx__scene *scene,
 	const struct blx__scene_service *service);
-bool blx__colocation_begin_with(struct blx__colocation *colocation, struct blx__scene *scene,
+bool blx__colocation_begin_with(struct blx__colocation *colocation, const struct blx__scene *scene,
 	const struct blx__scene_service *const *entries, size_t count);
 void blx__colocation_drop(struct blx__colocation *colocation);
 /* Adds the changed records to the hand's transaction, and guards for the others. */
@@ -78,15 +78,16 @@ bool blx__colocation_may_leave(
 	struct blx__colocation *colocation, const char *node, char ret_other[BLX_NAME_SIZE]);
 
 /* True if the service's owner is not the home of its colocation. */
-bool blx__colocation_is_astray(struct blx__scene *scene, const struct blx__scene_service *service);
+bool blx__colocation_is_astray(
+	const struct blx__scene *scene, const struct blx__scene_service *service);
 
 /* Chooses another node than the owner for the service, and for its colocation if it has one. */
-bool blx__choose_other(struct blx__scene *scene, const struct blx__scene_service *service,
+bool blx__choose_other(const struct blx__scene *scene, const struct blx__scene_service *service,
 	char ret_node[BLX_NAME_SIZE]);
 
 /* True if the node could take the place of that choice: it fits, and neither a preferred node nor
  * the rest of the colocation has decided the choice. */
 bool blx__is_alternative(
-	struct blx__scene *scene, const struct blx__scene_service *service, const char *node);
+	const struct blx__scene *scene, const struct blx__scene_service *service, const char *node);
 
 #endif

@@ -18,7 +18,7 @@
 #include <string.h>
 
 struct placing {
-	struct blx__scene *scene;
+	const struct blx__scene *scene;
 	struct blx__colocation all;
 	struct blx__colocated *self; /* that needs the place */
 	const char *home;            /* NULL: no member has a node that is not lost */
@@ -37,7 +37,7 @@ static bool fits(struct placing *placing, struct blx__colocation_fit fit)
 
 static bool may_run_elsewhere(const struct placing *placing, const struct blx__scene_service *entry)
 {
-	struct blx__scene *scene = placing->scene;
+	const struct blx__scene *scene = placing->scene;
 	bool is_owned = entry->owner[0] != '\0';
 
 	if (placing->home != NULL &&
@@ -291,7 +291,7 @@ static enum blx__placed assign(struct placing *placing)
 	return BLX__PLACED_GIVEN;
 }
 
-enum blx__placed blx__colocation_place(struct blx__scene *scene,
+enum blx__placed blx__colocation_place(const struct blx__scene *scene,
 	const struct blx__scene_service *service, struct blx__moves *moves)
 {
 	struct placing placing = {.scene = scene};

@@ -278,7 +278,8 @@ static bool locate(struct blx__copies *copies, struct blx__copy *copy)
 	copies->nodes[copy->node].records++;
 	copy->fault = blx__model_unit_row(copies->model, node, service->name).fault;
 	if (service->wanted != BLX_SERVICE_RUNNING || service->node[0] != '\0' ||
-		copy->role == BLX__TEMPLATE_ROLES || (service->moved && !service->is_foreign)) {
+		copy->role == BLX__TEMPLATE_ROLES ||
+		(service->notes->moved && !service->is_foreign)) {
 		return true;
 	}
 	use.group = copies->templates[copy->role].group;

@@ -104,12 +104,12 @@ struct blx__copies_lack {
 
 /* One deployment in one look. */
 struct blx__copies {
-	struct blx__scene *scene;
+	const struct blx__scene *scene;
 	struct blx__moves *moves;
 	blx__will_leave *will_leave; /* NULL if the deployment was removed */
 	const char *name;
-	struct blx__scene_deployment *entry; /* NULL: the deployment was removed */
-	struct blx__deployment record;       /* zeroed without an entry, except for its update */
+	const struct blx__scene_deployment *entry; /* NULL: the deployment was removed */
+	struct blx__deployment record; /* zeroed without an entry, except for its update */
 	const struct blx__version *versions[BLX__TEMPLATE_ROLES]; /* NULL: there is none */
 	struct blx__service templates[BLX__TEMPLATE_ROLES];
 	enum blx__rollout_state state;

@@ -26,7 +26,7 @@
 
 /* The services whose names begin like those of a deployment's copies. */
 struct range {
-	struct blx__scene_service **first;
+	const struct blx__scene_service *const *first;
 	size_t count;
 };
 
@@ -156,10 +156,11 @@ static void note_figures(const struct blx__copies *copies)
 	size_t wanted =
 		record->is_on_each_node ? copies->staying + copies->ending : (size_t)record->copies;
 
-	copies->entry->wanted = target != NULL ? wanted : 0;
-	copies->entry->is_waiting = copies->waits_for != BLX__WAITS_FOR_NOTHING;
-	copies->entry->has_failed = target != NULL && (target->state == BLX__VERSION_FAILED ||
-							      target->cause == BLX__CAUSE_REVERT);
+	copies->entry->notes->wanted = target != NULL ? wanted : 0;
+	copies->entry->notes->is_waiting = copies->waits_for != BLX__WAITS_FOR_NOTHING;
+	copies->entry->notes->has_failed =
+		target != NULL &&
+		(target->state == BLX__VERSION_FAILED || target->cause == BLX__CAUSE_REVERT);
 }
 
 /* The deadline restarts with another version or deadline, a promotion, a pause, a stop, and a try
@@ -206,8 +207,8 @@ static bool begin_decision(struct blx__copies *copies)
 
 /* entry NULL: the deployment was removed. Returns how long it may rest. An unreadable record
  * leaves the copies as they are. */
-static int64_t decide(struct blx__scene *scene, struct blx__moves *moves, const char *name,
-	struct blx__scene_deployment *entry, blx__will_leave *will_leave)
+static int64_t decide(const struct blx__scene *scene, struct blx__moves *moves, const char *name,
+	const struct blx__scene_deployment *entry, blx__will_leave *will_leave)
 {
 	BLX__CLEANUP_FREE struct blx__copies *copies = blx__calloc(1, sizeof *copies);
 	struct range range = range_of(scene, name);
@@ -244,7 +245,7 @@ static int64_t decide(struct blx__scene *scene, struct blx__moves *moves, const 
 
 /* ---- all deployments ------------------------------------------------------------ */
 
-static void end_orphans(struct blx__scene *scene, struct blx__moves *moves)
+static void end_orphans(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	const struct blx__scene_service *service;
 	char name[BLX_NAME_SIZE] = "";
@@ -267,13 +268,13 @@ static void end_orphans(struct blx__scene *scene, struct blx__moves *moves)
 static bool has_rested(const struct blx__scene *scene, const struct blx__scene_deployment *entry)
 {
 	return blx__waits_elapsed(scene->waits, BLX__WAIT_RECHECK, entry->name, entry->revision) >=
-	       entry->rest_ns;
+	       entry->notes->rest_ns;
 }
 
 void blx__plan_deployments(
-	struct blx__scene *scene, blx__will_leave *will_leave, struct blx__moves *moves)
+	const struct blx__scene *scene, blx__will_leave *will_leave, struct blx__moves *moves)
 {
-	size_t first = scene->next_deployment;
+	size_t first = scene->notes->next_deployment;
 	size_t left = DECIDED_MAX;
 	uint64_t sources;
 	uint64_t nodes;
@@ -286,19 +287,22 @@ void blx__plan_deployments(
 	sources = digest_of_sources(scene->tree);
 	for (size_t i = 0; i < scene->deployments_count; i++) {
 		size_t at = (first + i) % scene->deployments_count;
-		struct blx__scene_deployment *entry = scene->deployments[at];
+		const struct blx__scene_deployment *entry = scene->deployments[at];
 		uint64_t digest;
 
-		if (entry->copies_digest == 0) {
-			entry->copies_digest = note_copies(scene, range_of(scene, entry->name));
+		if (entry->notes->copies_digest == 0) {
+			entry->notes->copies_digest =
+				note_copies(scene, range_of(scene, entry->name));
 		}
-		digest = mix(entry->has_sources ? nodes ^ sources : nodes, entry->copies_digest);
+		digest = mix(entry->notes->has_sources ? nodes ^ sources : nodes,
+			entry->notes->copies_digest);
 		if (left > 0 && !blx__moves_full(moves) &&
-			(digest != entry->digest || has_rested(scene, entry))) {
+			(digest != entry->notes->digest || has_rested(scene, entry))) {
 			left--;
-			scene->next_deployment = at + 1;
-			entry->digest = digest;
-			entry->rest_ns = decide(scene, moves, entry->name, entry, will_leave);
+			scene->notes->next_deployment = at + 1;
+			entry->notes->digest = digest;
+			entry->notes->rest_ns =
+				decide(scene, moves, entry->name, entry, will_leave);
 			(void)blx__waits_begin(
 				scene->waits, BLX__WAIT_RECHECK, entry->name, entry->revision, 0);
 		}

@@ -144,12 +144,12 @@ static void leave_stale_contents(struct blx__copies *copies, const struct blx__c
 /* The stable version lacks contents after an upgrade. Returns whether some are on their way. */
 static bool keep_contents(struct blx__copies *copies, const struct blx__contents *target)
 {
-	struct blx__scene_deployment *entry = copies->entry;
+	const struct blx__scene_deployment *entry = copies->entry;
 	struct blx__waits *waits = copies->scene->waits;
 	size_t before = copies->moves->count;
 	struct blx__contents stable;
 
-	if (entry->keep_tries >= KEEP_TRIES_MAX &&
+	if (entry->notes->keep_tries >= KEEP_TRIES_MAX &&
 		blx__waits_elapsed(waits, BLX__WAIT_KEEP_RETRY, entry->name, entry->revision) <
 			KEEP_RETRY_NS) {
 		return false;
@@ -164,7 +164,7 @@ static bool keep_contents(struct blx__copies *copies, const struct blx__contents
 	if (blx__moves_full(copies->moves)) {
 		return true;
 	}
-	entry->keep_tries = copies->moves->count > before ? entry->keep_tries + 1 : 0;
+	entry->notes->keep_tries = copies->moves->count > before ? entry->notes->keep_tries + 1 : 0;
 	(void)blx__waits_begin(waits, BLX__WAIT_KEEP_RETRY, entry->name, entry->revision, 0);
 	return copies->moves->count > before;
 }
@@ -383,7 +383,7 @@ static bool bind_target(struct blx__copies *copies)
 
 bool blx__copies_bind_inputs(struct blx__copies *copies)
 {
-	struct blx__scene_deployment *entry = copies->entry;
+	const struct blx__scene_deployment *entry = copies->entry;
 
 	if (entry == NULL || !blx__kept_is_allowed(copies->scene->tree)) {
 		return false;
@@ -392,8 +392,9 @@ bool blx__copies_bind_inputs(struct blx__copies *copies)
 	if (copies->versions[BLX__TARGET] == NULL) {
 		return false;
 	}
-	entry->has_sources = blx__service_has_sources(&copies->templates[BLX__TARGET]);
-	if (!entry->has_sources && json_object_get(copies->record.root, BLX__BINDING) == NULL) {
+	entry->notes->has_sources = blx__service_has_sources(&copies->templates[BLX__TARGET]);
+	if (!entry->notes->has_sources &&
+		json_object_get(copies->record.root, BLX__BINDING) == NULL) {
 		return false;
 	}
 	if (!bind_target(copies)) {
@@ -404,8 +405,8 @@ bool blx__copies_bind_inputs(struct blx__copies *copies)
 	}
 	/* The store may refuse these moves for good. If it takes a new record after all, it refuses
 	 * the moves that depend on the old one. */
-	entry->held_passes += entry->held_passes <= HELD_PASSES_MAX;
-	return entry->held_passes <= HELD_PASSES_MAX;
+	entry->notes->held_passes += entry->notes->held_passes <= HELD_PASSES_MAX;
+	return entry->notes->held_passes <= HELD_PASSES_MAX;
 }
 
 bool blx__rollout_lacks_inputs(const struct blx__copies *copies, struct blx__why *ret_why)

@@ -29,7 +29,7 @@ void blx__copies_reload(struct blx__copies *copies, struct blx__copy *copy)
 
 	/* Also without the step, so that no further copy takes its turn. */
 	blx__copies_count_reloaded(copies, copy);
-	if ((service->moved && !service->is_foreign) || blx__moves_full(copies->moves) ||
+	if ((service->notes->moved && !service->is_foreign) || blx__moves_full(copies->moves) ||
 		!blx__hand_begin(&hand, copies->scene, service->name)) {
 		return;
 	}

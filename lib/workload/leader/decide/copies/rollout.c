@@ -394,7 +394,7 @@ static void explain_overdue(const struct blx__copies *copies, char ret_why[BLX__
 static bool has_download_just_failed(const struct blx__copies *copies)
 {
 	return copies->lacks_program && copies->waits_for != BLX__WAITS_FOR_NOTHING &&
-	       !copies->entry->is_waiting;
+	       !copies->entry->notes->is_waiting;
 }
 
 static bool has_stalled_for(const struct blx__copies *copies, int64_t ms)

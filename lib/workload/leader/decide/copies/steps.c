@@ -211,7 +211,7 @@ void blx__copies_end(struct blx__copies *copies)
 		const struct blx__copy *copy = &copies->list[i];
 		const struct blx__scene_service *service = copy->service;
 
-		if (blx__copy_is_active(copy) || (service->moved && !service->is_foreign)) {
+		if (blx__copy_is_active(copy) || (service->notes->moved && !service->is_foreign)) {
 			continue;
 		}
 		if (service->wanted == BLX_SERVICE_STOPPED) {

@@ -60,7 +60,7 @@ void blx__copies_keep_vip(struct blx__copies *copies)
 		if (wanted_address(copies)[0] != '\0') {
 			create(copies);
 		}
-	} else if (vip->moved && !vip->is_foreign) {
+	} else if (vip->notes->moved && !vip->is_foreign) {
 		return;
 	} else if (vip->wanted == BLX_SERVICE_RUNNING) {
 		update(copies);

@@ -47,7 +47,7 @@
 
 /* One job in one look. */
 struct step {
-	struct blx__scene *scene;
+	const struct blx__scene *scene;
 	struct blx__hand hand;
 	struct blx__service *service; /* of the hand; NULL: the job has lost its service */
 	struct blx__job job;
@@ -461,11 +461,11 @@ bool blx__job_is_settled(const struct blx__scene *scene, const struct blx__scene
 static bool is_due(const struct blx__scene *scene, const struct blx__scene_job *job,
 	const struct blx__scene_service *service)
 {
-	return (service != NULL ? !service->moved : blx__scene_holds(scene, job->name)) &&
+	return (service != NULL ? !service->notes->moved : blx__scene_holds(scene, job->name)) &&
 	       !blx__job_is_settled(scene, job, service);
 }
 
-void blx__plan_jobs(struct blx__scene *scene, struct blx__moves *moves)
+void blx__plan_jobs(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	const struct blx__roll *jobs = &scene->rolls[BLX__SCENE_JOBS];
 	const struct blx__scene_job *job;
@@ -476,7 +476,7 @@ void blx__plan_jobs(struct blx__scene *scene, struct blx__moves *moves)
 	}
 	/* Half of the moves stay for the services, however many jobs are due. */
 	while (moves->count < BLX__MOVES_MAX / 2 &&
-		(job = blx__roll_next_due(jobs, scene->next_job, &passed)) != NULL) {
+		(job = blx__roll_next_due(jobs, scene->notes->next_job, &passed)) != NULL) {
 		const struct blx__scene_service *service = blx__scene_service_of(scene, job->name);
 		struct step *step =
 			is_due(scene, job, service) ? blx__calloc(1, sizeof *step) : NULL;
@@ -487,5 +487,5 @@ void blx__plan_jobs(struct blx__scene *scene, struct blx__moves *moves)
 			blx__free(step);
 		}
 	}
-	scene->next_job += passed;
+	scene->notes->next_job += passed;
 }

@@ -16,18 +16,19 @@
 #include <stdio.h>
 #include <string.h>
 
-bool blx__scene_has_stopped(struct blx__scene *scene, const struct blx__scene_service *service)
+bool blx__scene_has_stopped(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	return blx__scene_is_down(service) ||
 	       (blx__scene_is_clear(scene, service) &&
 		       (!service->shared || blx__scene_is_lost(scene, service->seen_node)));
 }
 
-bool blx__scene_is_taken(struct blx__scene *scene, const char *name)
+bool blx__scene_is_taken(const struct blx__scene *scene, const char *name)
 {
 	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
 
-	return node == NULL || node->taken;
+	return node == NULL || node->notes->taken;
 }
 
 bool blx__hand_returns(const struct blx__hand *hand, const struct blx__scene_service *service,
@@ -73,7 +74,7 @@ static void remember_failover(struct blx__hand *hand, const char *from, const ch
 
 /* True if the service has lost its node without a stop, because that node cannot have it. A drain
  * or a shutdown that took the service may be over before the service gets another node. */
-static bool is_displaced(struct blx__scene *scene, const struct blx__scene_service *service)
+static bool is_displaced(const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	const struct blx__scene_node *node = blx__scene_last_node_of(scene, service);
 

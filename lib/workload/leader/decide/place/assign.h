@@ -70,10 +70,11 @@ static inline struct blx__order blx__scene_order_of(const struct blx__scene_serv
 }
 
 /* A shared service need not be waited for, but it is only called stopped when that is true. */
-bool blx__scene_has_stopped(struct blx__scene *scene, const struct blx__scene_service *service);
+bool blx__scene_has_stopped(
+	const struct blx__scene *scene, const struct blx__scene_service *service);
 
 /* True if no further move of this look can place something on the node. */
-bool blx__scene_is_taken(struct blx__scene *scene, const char *name);
+bool blx__scene_is_taken(const struct blx__scene *scene, const char *name);
 
 /* True if the service was taken from its node only to get another stop timeout. Another
  * service may have got its capacity there since its stop. */

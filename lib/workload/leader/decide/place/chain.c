@@ -27,7 +27,7 @@ static void chain_mark(
 /* The guards of a step have the name and the revision of each service that it places. */
 static int chain_link(struct blx__hand *hand, const struct blx__plan_node *planned)
 {
-	struct blx__scene_chain *chain = &hand->occupied->chain;
+	struct blx__scene_chain *chain = &hand->occupied->notes->chain;
 	char previous[MARK_SIZE];
 	char mark[MARK_SIZE];
 
@@ -126,14 +126,15 @@ static int join(struct blx__txn *txn, const struct blx__txn *step)
 
 bool blx__chain_extend(struct blx__hand *hand, struct blx__moves *moves)
 {
-	struct blx__scene_node *node = hand->occupied;
-	const blx_place_model *model = hand->scene->has_model ? hand->scene->model : NULL;
+	const struct blx__scene_node *node = hand->occupied;
+	const blx_place_model *model =
+		hand->scene->notes->has_model ? hand->scene->notes->model : NULL;
 	const struct blx__plan_node *planned =
 		model != NULL ? blx__model_node(model, node->name) : NULL;
-	bool needs_move = !hand->scene->share.is_sharded || node->chain.length == 0;
+	bool needs_move = !hand->scene->share.is_sharded || node->notes->chain.length == 0;
 	int rv;
 
-	PRE(node->taken);
+	PRE(node->notes->taken);
 
 	if (planned ==
 		NULL) { /* the step has added its uses to the model, unless memory was short */
@@ -141,13 +142,13 @@ bool blx__chain_extend(struct blx__hand *hand, struct blx__moves *moves)
 	}
 	if (!hand->scene->share.is_sharded) {
 		rv = chain_link(hand, planned);
-	} else if (node->chain.length++ == 0) {
-		node->chain.move = (uint32_t)moves->count;
+	} else if (node->notes->chain.length++ == 0) {
+		node->notes->chain.move = (uint32_t)moves->count;
 		rv = blx__reserve_claim(planned, node->name, &hand->txn);
 	} else {
-		INVARIANT(node->chain.move < moves->count);
-		rv = join(&moves->list[node->chain.move].txn, &hand->txn);
+		INVARIANT(node->notes->chain.move < moves->count);
+		rv = join(&moves->list[node->notes->chain.move].txn, &hand->txn);
 	}
-	node->taken = rv != 0;
+	node->notes->taken = rv != 0;
 	return rv == 0 && needs_move;
 }

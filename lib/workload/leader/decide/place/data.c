@@ -80,7 +80,7 @@ static bool lacks_unit(const struct blx__unit_row *row)
 
 /* A host that has joined under the name of a removed one must wait for its node's record. */
 static bool is_rejoining(
-	struct blx__scene *scene, const struct blx__plan_node *node, const char *name)
+	const struct blx__scene *scene, const struct blx__plan_node *node, const char *name)
 {
 	return node->gone ? scene->has_member != NULL && scene->has_member(name, scene->data)
 			  : blx__scene_awaits_member(scene, name);
@@ -217,8 +217,8 @@ static bool explain_wait(struct blx__hand *hand, const struct blx__scene_service
 	       blx__service_explain(hand->service, why->reason, why->text);
 }
 
-static bool has_no_newer_data(struct blx__scene *scene, const struct blx__scene_service *service,
-	struct blx__moves *moves)
+static bool has_no_newer_data(const struct blx__scene *scene,
+	const struct blx__scene_service *service, struct blx__moves *moves)
 {
 	struct blx__hand hand;
 	struct blx__why why;
@@ -236,7 +236,7 @@ static bool has_no_newer_data(struct blx__scene *scene, const struct blx__scene_
 	return !waits;
 }
 
-static bool has_first_copy(struct blx__scene *scene, const struct blx__scene_service *service,
+static bool has_first_copy(const struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves)
 {
 	const blx_place_model *model = service->data_token != 0 ? blx__scene_model(scene) : NULL;
@@ -270,7 +270,7 @@ static bool has_first_copy(struct blx__scene *scene, const struct blx__scene_ser
 	return !waits && only == NULL;
 }
 
-bool blx__data_is_located(struct blx__scene *scene, const struct blx__scene_service *service,
+bool blx__data_is_located(const struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves)
 {
 	return (!blx__data_may_be_newer(scene, service) ||

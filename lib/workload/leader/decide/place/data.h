@@ -12,7 +12,7 @@
 /* Returns whether the service, which has no owner, may be placed as its record says. If not, adds a
  * move that names the node with its data, or that says why the start waits, also for newer data
  * (newer_data.h). moves may be NULL. */
-bool blx__data_is_located(struct blx__scene *scene, const struct blx__scene_service *service,
+bool blx__data_is_located(const struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves);
 
 /* No node fits the service. Rewrites the reason if that is because no node with its data is

@@ -22,17 +22,18 @@ static bool is_from_source(const struct blx__scene *scene, const char *name)
 	return item != NULL && item->create_revision < scene->recovery.revision;
 }
 
-bool blx__data_may_be_newer(struct blx__scene *scene, const struct blx__scene_service *service)
+bool blx__data_may_be_newer(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	const struct blx__scene_recovery *recovery;
+	const struct blx__scene_reports *reports;
 
 	if ((uint64_t)service->epoch >= scene->recovery.revision || service->vm ||
 		service->is_job || blx__scene_has_deployment(service) ||
 		!is_from_source(scene, service->name)) {
 		return false;
 	}
-	recovery = blx__scene_recovery(scene);
-	return recovery->unheard != NULL || recovery->stamps != NULL;
+	reports = blx__scene_reports(scene);
+	return reports->unheard != NULL || reports->stamps != NULL;
 }
 
 struct finding {
@@ -121,8 +122,8 @@ static void explain_doubt(
 
 bool blx__data_is_newer(struct blx__hand *hand, struct blx__why *ret_why)
 {
-	const struct blx__scene_recovery *recovery = blx__scene_recovery(hand->scene);
-	const struct blx__scene_node *unheard = recovery->unheard;
+	const struct blx__scene_reports *reports = blx__scene_reports(hand->scene);
+	const struct blx__scene_node *unheard = reports->unheard;
 	struct findings found = {.overflow = NULL};
 
 	if (blx__data_is_chosen(hand->service)) {
@@ -136,7 +137,7 @@ bool blx__data_is_newer(struct blx__hand *hand, struct blx__why *ret_why)
 			unheard->name, unheard->name);
 		return true;
 	}
-	for (const struct blx__scene_stamps *of = recovery->stamps; of != NULL; of = of->next) {
+	for (const struct blx__scene_stamps *of = reports->stamps; of != NULL; of = of->next) {
 		search_node(hand, of, &found);
 	}
 	if (found.of_source.node == NULL && found.of_other.node == NULL && found.overflow == NULL) {

@@ -6,7 +6,8 @@
 #include "workload/leader/decide/hand.h"
 
 /* Returns false, at little cost, if no host can have such data. */
-bool blx__data_may_be_newer(struct blx__scene *scene, const struct blx__scene_service *service);
+bool blx__data_may_be_newer(
+	const struct blx__scene *scene, const struct blx__scene_service *service);
 
 /* Call after that. Returns whether the service must wait, and then sets why. */
 bool blx__data_is_newer(struct blx__hand *hand, struct blx__why *ret_why);

@@ -126,7 +126,7 @@ bool blx__program_is_unobtainable(const struct blx__hand *hand, char ret_why[BLX
 	return has_failed && !may_run;
 }
 
-int blx__program_on_owner(struct blx__scene *scene, const struct blx__scene_service *service)
+int blx__program_on_owner(const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	const blx_place_model *model;
 	const struct blx__plan_node *node;
@@ -140,7 +140,8 @@ int blx__program_on_owner(struct blx__scene *scene, const struct blx__scene_serv
 			    : BLX__DELIVERY_FETCHING;
 }
 
-bool blx__program_keeps_down(struct blx__scene *scene, const struct blx__scene_service *service)
+bool blx__program_keeps_down(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	return service->facts.cause == BLX__BECAUSE_FETCHING && !service->is_job &&
 	       service->copy_digest == 0 &&

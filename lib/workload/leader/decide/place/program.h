@@ -25,9 +25,10 @@ bool blx__program_is_unobtainable(const struct blx__hand *hand, char ret_why[BLX
 
 /* Returns the enum blx__delivery_state of the service's owner; Present if the service has no
  * program. */
-int blx__program_on_owner(struct blx__scene *scene, const struct blx__scene_service *service);
+int blx__program_on_owner(const struct blx__scene *scene, const struct blx__scene_service *service);
 
 /* Returns whether the service is down only because its owner still fetches the program. */
-bool blx__program_keeps_down(struct blx__scene *scene, const struct blx__scene_service *service);
+bool blx__program_keeps_down(
+	const struct blx__scene *scene, const struct blx__scene_service *service);
 
 #endif

@@ -28,7 +28,7 @@
 
 /* The service has stopped as requested. Takes it off its node, where it then uses nothing. If
  * the host could not report the stop, the fence proves it. */
-static void retire(struct blx__scene *scene, const struct blx__scene_service *service,
+static void retire(const struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves)
 {
 	struct blx__hand hand;
@@ -124,8 +124,9 @@ static bool choose_with_former_program(
 
 /* Gives the service to a node. from: the lost node that has it; NULL: none. avoid: a node to
  * exclude; if no node has the service, avoid is still the last resort. */
-static enum blx__placed give(struct blx__scene *scene, const struct blx__scene_service *service,
-	struct blx__moves *moves, const char *from, const char *avoid)
+static enum blx__placed give(const struct blx__scene *scene,
+	const struct blx__scene_service *service, struct blx__moves *moves, const char *from,
+	const char *avoid)
 {
 	struct blx__program defined;
 	char node[BLX_NAME_SIZE];
@@ -175,7 +176,7 @@ static enum blx__placed give(struct blx__scene *scene, const struct blx__scene_s
 
 /* Takes the service from its node. Once it is known to have stopped, it gets a place like any
  * other. */
-static void revoke(struct blx__scene *scene, const struct blx__scene_service *service,
+static void revoke(const struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves, int reason, const char *detail)
 {
 	struct blx__hand hand;
@@ -197,7 +198,7 @@ static void revoke(struct blx__scene *scene, const struct blx__scene_service *se
 
 /* A restart with another stop timeout. The fence of an exclusive service counts with the agreed
  * one, so that changes only while the service runs nowhere. */
-static void agree_on_stop_timeout(struct blx__scene *scene,
+static void agree_on_stop_timeout(const struct blx__scene *scene,
 	const struct blx__scene_service *service, struct blx__moves *moves)
 {
 	struct blx__hand hand;
@@ -272,7 +273,7 @@ static struct need take_first(struct needs *needs)
 
 /* Places the services in order. A service that has to wait for the next look holds up those
  * behind it. A service that waited for another is tried first at the next look. */
-static void place_all(struct blx__scene *scene, struct needs *needs, struct blx__moves *moves)
+static void place_all(const struct blx__scene *scene, struct needs *needs, struct blx__moves *moves)
 {
 	size_t given = 0; /* sharded services share moves */
 	size_t unplaced = 0;
@@ -288,12 +289,12 @@ static void place_all(struct blx__scene *scene, struct needs *needs, struct blx_
 		struct need need = take_first(needs);
 		enum blx__placed outcome;
 
-		INVARIANT(!need.service->moved); /* one move of a service at a time */
+		INVARIANT(!need.service->notes->moved); /* one move of a service at a time */
 		outcome = give(scene, need.service, moves, need.from, need.avoid);
 
 		if (outcome == BLX__PLACED_GIVEN) {
 			given++;
-			scene->backlog = unplaced == 0 ? needs->count : 0;
+			scene->notes->backlog = unplaced == 0 ? needs->count : 0;
 		}
 		if (outcome == BLX__PLACED_LATER || (outcome == BLX__PLACED_GIVEN && waited)) {
 			return;
@@ -322,7 +323,7 @@ static bool is_migration(enum blx__act act)
 static bool may_act(const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	if (!service->is_foreign) {
-		return !service->moved;
+		return !service->notes->moved;
 	}
 	return !scene->share.is_remote &&
 	       (blx__service_may_need(scene, service, BLX__ACT_DRAIN) ||
@@ -330,7 +331,7 @@ static bool may_act(const struct blx__scene *scene, const struct blx__scene_serv
 		       blx__service_may_need(scene, service, BLX__ACT_JOIN_PARTNER));
 }
 
-static void act(struct blx__scene *scene, const struct blx__scene_service *service,
+static void act(const struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves, struct pending *pending)
 {
 	char detail[BLX__DETAIL_MAX];
@@ -387,7 +388,7 @@ static void act(struct blx__scene *scene, const struct blx__scene_service *servi
 	}
 }
 
-struct blx__relocations blx__plan_services(struct blx__scene *scene, struct blx__moves *moves)
+struct blx__relocations blx__plan_services(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	size_t count = scene->rolls[BLX__SCENE_SERVICES].due_count;
 	BLX__CLEANUP_FREE struct need *needs = blx__malloc((count + 1) * sizeof *needs);

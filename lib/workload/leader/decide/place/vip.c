@@ -82,7 +82,7 @@ bool blx__vip_has_ready_copy(const struct blx__scene *scene, const struct blx__s
 
 /* Returns why the node cannot get the address; NULL: it can. Capacity, taints and constraints
  * concern only the copy, which is there. The result may be in buffer. */
-static const char *refusal_of(struct blx__scene *scene, const struct blx__scene_service *vip,
+static const char *refusal_of(const struct blx__scene *scene, const struct blx__scene_service *vip,
 	const struct blx__scene_node *node, char buffer[REFUSAL_SIZE])
 {
 	const blx_place_model *model = blx__scene_model(scene);
@@ -123,7 +123,7 @@ static bool comes_first(const char *a, const char *b, const char *last)
 }
 
 static struct choice choose(
-	struct blx__scene *scene, const struct blx__scene_service *vip, const char *avoid)
+	const struct blx__scene *scene, const struct blx__scene_service *vip, const char *avoid)
 {
 	struct choice choice = {.grade = NOT_READY};
 	size_t first;
@@ -156,7 +156,7 @@ static struct choice choose(
 	return choice;
 }
 
-bool blx__vip_choose(struct blx__scene *scene, const struct blx__scene_service *vip,
+bool blx__vip_choose(const struct blx__scene *scene, const struct blx__scene_service *vip,
 	const char *avoid, char ret_node[BLX_NAME_SIZE], struct blx__why *ret_why)
 {
 	struct choice choice = choose(scene, vip, avoid);
@@ -171,7 +171,7 @@ bool blx__vip_choose(struct blx__scene *scene, const struct blx__scene_service *
 	return choice.node != NULL;
 }
 
-const char *blx__vip_why_leave(struct blx__scene *scene, const struct blx__scene_service *vip)
+const char *blx__vip_why_leave(const struct blx__scene *scene, const struct blx__scene_service *vip)
 {
 	static const char *const reasons[READY] = {[NO_COPY] = "its node has no copy",
 		[NOT_READY] = "its node has no ready copy that clients can reach",

@@ -15,11 +15,12 @@
 const struct blx__scene_service *blx__vip_of(const struct blx__scene *scene, const char *name);
 
 /* As blx__hand_choose(). */
-bool blx__vip_choose(struct blx__scene *scene, const struct blx__scene_service *vip,
+bool blx__vip_choose(const struct blx__scene *scene, const struct blx__scene_service *vip,
 	const char *avoid, char ret_node[BLX_NAME_SIZE], struct blx__why *ret_why);
 
 /* Returns why the owner should lose the address, as a constant; NULL: it should not. */
-const char *blx__vip_why_leave(struct blx__scene *scene, const struct blx__scene_service *vip);
+const char *blx__vip_why_leave(
+	const struct blx__scene *scene, const struct blx__scene_service *vip);
 
 /* Returns whether clients reach a ready copy on the owner. */
 bool blx__vip_has_ready_copy(const struct blx__scene *scene, const struct blx__scene_service *vip);

@@ -39,7 +39,7 @@ static void index_by_name(struct change *change, enum blx__scene_index index, co
 /* Returns the entry; NULL: there is none. */
 static void *wake_named(struct blx__scene *scene, enum blx__scene_roll roll, const char *name)
 {
-	void *entry = blx__roll_find(&scene->rolls[roll], name);
+	void *entry = blx__roll_edit(&scene->rolls[roll], name);
 
 	blx__roll_wake(&scene->rolls[roll], entry);
 	return entry;
@@ -48,10 +48,10 @@ static void *wake_named(struct blx__scene *scene, enum blx__scene_roll roll, con
 static void wake_indexed(struct blx__scene *scene, enum blx__scene_roll roll,
 	enum blx__scene_index index, const char *name)
 {
-	void *entry;
-
-	BLX__FOREACH_INDEXED (entry, scene, index, blx__index_key(name)) {
-		blx__roll_wake(&scene->rolls[roll], entry);
+	for (struct blx__table_link *link =
+			blx__table_find(&scene->indexes[index], blx__index_key(name));
+		link != NULL; link = blx__table_find_next(link)) {
+		blx__roll_wake(&scene->rolls[roll], blx__index_entry(index, link));
 	}
 }
 
@@ -59,7 +59,7 @@ static void follow_service(struct change *change)
 {
 	struct blx__scene *scene = change->scene;
 	struct blx__scene_service *service = change->entry;
-	struct blx__scene_deployment *deployment =
+	const struct blx__scene_deployment *deployment =
 		blx__scene_has_deployment(service) ? blx__scene_deployment_of(scene, service)
 						   : NULL;
 
@@ -74,7 +74,7 @@ static void follow_service(struct change *change)
 	(void)wake_named(scene, BLX__SCENE_JOBS, service->name);
 	wake_indexed(scene, BLX__SCENE_SERVICES, BLX__SERVICES_BY_PARTNER, service->name);
 	if (deployment != NULL) {
-		deployment->copies_digest = 0;
+		deployment->notes->copies_digest = 0;
 	}
 	if (service->copy_digest != 0) {
 		char vip[BLX_NAME_SIZE];
@@ -190,12 +190,26 @@ static void on_leave(void *entry, void *data)
 	follow(data, entry, false);
 }
 
+/* Their notes are outdated now, and the moves may have failed. */
+static void wake_noted(struct blx__scene *scene)
+{
+	while (scene->notes->services != NULL) {
+		struct blx__service_notes *notes = scene->notes->services;
+
+		scene->notes->services = notes->next;
+		notes->is_listed = false;
+		blx__roll_wake(&scene->rolls[BLX__SCENE_SERVICES],
+			blx__container_of(notes, struct blx__scene_service, own_notes));
+	}
+}
+
 int blx__queue_take_changes(struct blx__scene *scene, const struct blx__tree *tree, uint64_t more)
 {
 	struct change change = {.scene = scene};
 	struct blx__roll_observer observer = {on_enter, on_leave, &change};
 	int rv = 0;
 
+	wake_noted(scene); /* before any entry is replaced */
 	for (; rv == 0 && change.roll < BLX__SCENE_ROLLS; change.roll++) {
 		rv = blx__roll_grow(&scene->rolls[change.roll], &blx__scene_kinds[change.roll],
 			tree, more, &observer);
@@ -229,7 +243,7 @@ static void wake_for_members(struct blx__scene *scene)
 static void wake_for_nodes(struct blx__scene *scene)
 {
 	for (size_t i = 0; scene->services_count > 0 && i < scene->nodes_count; i++) {
-		struct blx__scene_node *node = scene->nodes[i];
+		struct blx__scene_node *node = scene->rolls[BLX__SCENE_NODES].list[i];
 		bool was_steady = node->is_steady;
 
 		node->index = i;
@@ -256,7 +270,7 @@ static void wake_for_calendars(struct blx__scene *scene)
 	}
 	scene->jobs_due_at = INT64_MAX;
 	for (size_t i = 0; i < scene->jobs_count; i++) {
-		struct blx__scene_job *job = scene->jobs[i];
+		struct blx__scene_job *job = scene->rolls[BLX__SCENE_JOBS].list[i];
 
 		note_due_time(scene, job);
 		if (job->next_at != 0 && job->next_at <= scene->time_ns) {
@@ -309,8 +323,8 @@ static void reset_service(struct blx__scene *scene, struct blx__scene_service *s
 	if (service->checked_members != scene->members_digest) {
 		blx__scene_check_hosts(scene, service);
 	}
-	service->moved = service->is_foreign;
-	service->is_planned = false;
+	service->notes->moved = service->is_foreign;
+	service->notes->is_planned = false;
 	blx__service_classify(scene, service);
 }
 
@@ -351,10 +365,10 @@ void blx__queue_fill(struct blx__scene *scene)
 		blx__roll_settle(&scene->rolls[i], NULL, NULL);
 	}
 	for (size_t i = 0; i < scene->services_count; i++) {
-		blx__service_classify(scene, scene->services[i]);
+		blx__service_classify(scene, scene->rolls[BLX__SCENE_SERVICES].list[i]);
 	}
 	add_reported(scene);
 	for (size_t i = 0; i < scene->deployments_count; i++) {
-		scene->deployments[i]->copies_digest = 0;
+		scene->deployments[i]->notes->copies_digest = 0;
 	}
 }

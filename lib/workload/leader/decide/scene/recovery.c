@@ -64,7 +64,7 @@ void blx__scene_recovery_update(struct blx__scene *scene)
 {
 	struct blx__scene_recovery *recovery = &scene->recovery;
 
-	blx__scene_recovery_finish(recovery);
+	blx__scene_reports_finish(&scene->notes->reports);
 	*recovery = (struct blx__scene_recovery){.revision = blx__recovery_revision(scene->tree)};
 	if (recovery->revision == 0 || !blx__restore_is_waiting(scene->tree)) {
 		return;
@@ -76,10 +76,10 @@ void blx__scene_recovery_update(struct blx__scene *scene)
 
 /* False: out of memory. */
 static bool add_stamps(
-	struct blx__scene *scene, const char *node, const struct blx__leftovers *leftovers)
+	const struct blx__scene *scene, const char *node, const struct blx__leftovers *leftovers)
 {
 	struct blx__scene_stamps *stamps = blx__calloc(1, sizeof *stamps);
-	struct blx__scene_stamps **end = &scene->recovery.stamps;
+	struct blx__scene_stamps **end = &scene->notes->reports.stamps;
 	char source[BLX__CLUSTER_ID_TEXT];
 
 	if (stamps == NULL || blx__recovery_source(scene->tree, source) != 0) {
@@ -98,11 +98,11 @@ static bool add_stamps(
 	return true;
 }
 
-const struct blx__scene_recovery *blx__scene_recovery(struct blx__scene *scene)
+const struct blx__scene_reports *blx__scene_reports(const struct blx__scene *scene)
 {
-	struct blx__scene_recovery *recovery = &scene->recovery;
+	struct blx__scene_reports *found = &scene->notes->reports;
 
-	for (size_t i = 0; !recovery->is_known && i < scene->nodes_count; i++) {
+	for (size_t i = 0; !found->is_known && i < scene->nodes_count; i++) {
 		const struct blx__scene_node *node = scene->nodes[i];
 		struct blx__leftovers leftovers;
 		/* The report of a former member stays until its node is handed over. */
@@ -111,10 +111,10 @@ const struct blx__scene_recovery *blx__scene_recovery(struct blx__scene *scene)
 						    !add_stamps(scene, node->name, &leftovers)
 					  : reports(scene, node);
 
-		if (is_unheard && recovery->unheard == NULL) {
-			recovery->unheard = node;
+		if (is_unheard && found->unheard == NULL) {
+			found->unheard = node;
 		}
 	}
-	recovery->is_known = true;
-	return recovery;
+	found->is_known = true;
+	return found;
 }

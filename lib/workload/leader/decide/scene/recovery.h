@@ -15,21 +15,22 @@ struct blx__scene_stamps {
 	bool is_of_source[BLX__LEFTOVER_STAMPS_MAX]; /* the cluster that was recovered wrote it */
 };
 
-static inline void blx__scene_recovery_finish(struct blx__scene_recovery *recovery)
+static inline void blx__scene_reports_finish(struct blx__scene_reports *reports)
 {
-	while (recovery->stamps != NULL) {
-		struct blx__scene_stamps *first = recovery->stamps;
+	while (reports->stamps != NULL) {
+		struct blx__scene_stamps *first = reports->stamps;
 
-		recovery->stamps = first->next;
+		reports->stamps = first->next;
 		blx__free(first);
 	}
+	*reports = (struct blx__scene_reports){.is_known = false};
 }
 
-/* Sets revision and awaited in scene->recovery. Call in each look, when the scene has its nodes. */
+/* Sets scene->recovery. Call in each look, when the scene has its nodes. */
 void blx__scene_recovery_update(struct blx__scene *scene);
 
-/* Returns scene->recovery with all its fields. */
-const struct blx__scene_recovery *blx__scene_recovery(struct blx__scene *scene);
+/* Reads the reports when a look first asks for them. */
+const struct blx__scene_reports *blx__scene_reports(const struct blx__scene *scene);
 
 /* Returns whether a restored cluster waits for that host. Only its report that no former unit runs
  * ends the wait, or the confirmation that it is off. */

@@ -62,11 +62,21 @@ size_t blx__roll_seek(const struct blx__roll *roll, const char *name)
 	return seek(roll->list, roll->count, name);
 }
 
-void *blx__roll_find(const struct blx__roll *roll, const char *name)
+static void *find(const struct blx__roll *roll, const char *name)
 {
 	size_t at = blx__roll_seek(roll, name);
 
 	return at < roll->count && strcmp(roll->list[at], name) == 0 ? roll->list[at] : NULL;
+}
+
+const void *blx__roll_find(const struct blx__roll *roll, const char *name)
+{
+	return find(roll, name);
+}
+
+void *blx__roll_edit(struct blx__roll *roll, const char *name)
+{
+	return find(roll, name);
 }
 
 static int by_name(const void *a, const void *b)
@@ -159,7 +169,7 @@ static size_t distance_to_due(const struct blx__roll *roll, size_t at)
 				      : blx__roll_seek(roll, roll->due[0]) + roll->count - at;
 }
 
-void *blx__roll_next_due(const struct blx__roll *roll, size_t first, size_t *passed)
+const void *blx__roll_next_due(const struct blx__roll *roll, size_t first, size_t *passed)
 {
 	if (*passed < roll->count) {
 		*passed += distance_to_due(roll, (first + *passed) % roll->count);

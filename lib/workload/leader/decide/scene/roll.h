@@ -60,7 +60,9 @@ int blx__roll_grow(struct blx__roll *roll, const struct blx__roll_kind *kind,
 /* Returns the index of the first entry whose name is not less than the given one. */
 size_t blx__roll_seek(const struct blx__roll *roll, const char *name);
 /* NULL: no entry has the name. */
-void *blx__roll_find(const struct blx__roll *roll, const char *name);
+const void *blx__roll_find(const struct blx__roll *roll, const char *name);
+/* The same for the owner of the roll, which may change the entry. */
+void *blx__roll_edit(struct blx__roll *roll, const char *name);
 
 /* Queues the entry for the next blx__roll_settle(). NULL is allowed. */
 void blx__roll_wake(struct blx__roll *roll, void *entry);
@@ -76,6 +78,6 @@ void blx__roll_settle(struct blx__roll *roll, blx__roll_is_settled *is_settled, 
 
 /* Visits the due entries once around the list, from the index `first`, modulo the count. *passed
  * begins as 0, and counts the entries that the round has passed. NULL: the round has ended. */
-void *blx__roll_next_due(const struct blx__roll *roll, size_t first, size_t *passed);
+const void *blx__roll_next_due(const struct blx__roll *roll, size_t first, size_t *passed);
 
 #endif

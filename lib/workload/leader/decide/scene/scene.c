@@ -18,7 +18,7 @@
 
 void blx__scene_init(struct blx__scene *scene, struct blx__waits *waits)
 {
-	*scene = (struct blx__scene){.waits = waits};
+	*scene = (struct blx__scene){.waits = waits, .notes = &scene->own_notes};
 	blx__rule_index_init(&scene->rule_index);
 }
 
@@ -26,8 +26,8 @@ void blx__scene_finish(struct blx__scene *scene)
 {
 	size_t i;
 
-	blx_place_model_free(scene->model);
-	blx__scene_recovery_finish(&scene->recovery);
+	blx_place_model_free(scene->notes->model);
+	blx__scene_reports_finish(&scene->notes->reports);
 	for (i = 0; i < BLX__SCENE_INDEXES; i++) {
 		blx__table_finish(&scene->indexes[i]);
 	}
@@ -45,18 +45,29 @@ const struct blx__scene_service *blx__scene_service_of(
 	return blx__roll_find(&scene->rolls[BLX__SCENE_SERVICES], name);
 }
 
-void blx__scene_moved(struct blx__scene *scene, const char *name)
+struct blx__service_notes *blx__scene_note_service(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	struct blx__scene_service *service =
-		blx__roll_find(&scene->rolls[BLX__SCENE_SERVICES], name);
+	struct blx__service_notes *notes = service->notes;
+
+	if (!notes->is_listed) {
+		notes->is_listed = true;
+		notes->next = scene->notes->services;
+		scene->notes->services = notes;
+	}
+	return notes;
+}
+
+void blx__scene_moved(const struct blx__scene *scene, const char *name)
+{
+	const struct blx__scene_service *service = blx__scene_service_of(scene, name);
 
 	if (service != NULL) {
-		service->moved = true;
-		blx__roll_wake(&scene->rolls[BLX__SCENE_SERVICES], service);
+		blx__scene_note_service(scene, service)->moved = true;
 	}
 }
 
-struct blx__scene_node *blx__scene_node_of(struct blx__scene *scene, const char *name)
+const struct blx__scene_node *blx__scene_node_of(const struct blx__scene *scene, const char *name)
 {
 	return blx__roll_find(&scene->rolls[BLX__SCENE_NODES], name);
 }
@@ -149,7 +160,7 @@ uint64_t blx__scene_revision_of(const struct blx__scene *scene, const char *name
 
 /* ---- when a service can be given away ------------------------------------------- */
 
-bool blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms)
+bool blx__scene_has_outlived(const struct blx__scene *scene, int64_t stop_ms)
 {
 	return !scene->recovered ||
 	       scene->kept_ago("", scene->data) >=
@@ -167,7 +178,7 @@ int64_t blx__scene_fence_ns(const struct blx__scene *scene,
 
 /* A recovered record may have an outdated promise, so that wait counts with the stop timeout. */
 bool blx__scene_is_fenced(
-	struct blx__scene *scene, const struct blx__scene_service *service, const char *name)
+	const struct blx__scene *scene, const struct blx__scene_service *service, const char *name)
 {
 	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
 
@@ -191,7 +202,7 @@ bool blx__scene_is_fenced(
 		scene->kept_ago(name, scene->data) >= blx__scene_fence_ns(scene, service, node));
 }
 
-bool blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service)
+bool blx__scene_is_clear(const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	if (service->owner[0] != '\0' || blx__stay_is_untraced(service) ||
 		(!service->shared && !blx__scene_has_outlived(scene, service->stop_agreed))) {
@@ -238,24 +249,24 @@ static bool can_get(const struct blx__scene *scene, const struct blx__scene_node
 	       !awaits_member(scene, node, node->name);
 }
 
-bool blx__scene_is_lost(struct blx__scene *scene, const char *name)
+bool blx__scene_is_lost(const struct blx__scene *scene, const char *name)
 {
 	return blx__scene_node_is_lost(scene, blx__scene_node_of(scene, name));
 }
 
-bool blx__scene_is_leaving(struct blx__scene *scene, const char *name)
+bool blx__scene_is_leaving(const struct blx__scene *scene, const char *name)
 {
 	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
 
 	return blx__scene_node_is_lost(scene, node) || node->shutting_down;
 }
 
-bool blx__scene_awaits_member(struct blx__scene *scene, const char *name)
+bool blx__scene_awaits_member(const struct blx__scene *scene, const char *name)
 {
 	return awaits_member(scene, blx__scene_node_of(scene, name), name);
 }
 
-bool blx__scene_can_get(struct blx__scene *scene, const char *name)
+bool blx__scene_can_get(const struct blx__scene *scene, const char *name)
 {
 	return can_get(scene, blx__scene_node_of(scene, name));
 }
@@ -263,7 +274,7 @@ bool blx__scene_can_get(struct blx__scene *scene, const char *name)
 /* ---- the model ------------------------------------------------------------------ */
 
 /* Time alone makes a node lost, so each look asks again. */
-static void note_lost(struct blx__scene *scene, blx_place_model *model)
+static void note_lost(const struct blx__scene *scene, blx_place_model *model)
 {
 	size_t i;
 
@@ -278,19 +289,19 @@ static void note_lost(struct blx__scene *scene, blx_place_model *model)
 	}
 }
 
-blx_place_model *blx__scene_model(struct blx__scene *scene)
+blx_place_model *blx__scene_model(const struct blx__scene *scene)
 {
-	if (scene->has_model) {
-		return scene->model;
+	if (scene->notes->has_model) {
+		return scene->notes->model;
 	}
-	if (scene->model == NULL && blx_place_model_create(&scene->model) != 0) {
+	if (scene->notes->model == NULL && blx_place_model_create(&scene->notes->model) != 0) {
 		return NULL;
 	}
-	scene->model->gives_services = true;
-	if (blx__model_follow(scene->model, scene->tree, scene->revision) != 0) {
+	scene->notes->model->gives_services = true;
+	if (blx__model_follow(scene->notes->model, scene->tree, scene->revision) != 0) {
 		return NULL;
 	}
-	note_lost(scene, scene->model);
-	scene->has_model = true;
-	return scene->model;
+	note_lost(scene, scene->notes->model);
+	scene->notes->has_model = true;
+	return scene->notes->model;
 }

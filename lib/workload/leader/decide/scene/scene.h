@@ -3,7 +3,8 @@
  * The services, nodes and migrations as the leader sees them in one look. The scene has what
  * the planners need, read from one tree, and how long ago each node renewed its lease. Records
  * that have not changed since the last look are not decoded again, and the deciders visit only the
- * entries that are due (queue.h). Pure.
+ * entries that are due (queue.h). They get the scene as const, and write only its notes (notes.h).
+ * Pure.
  */
 #ifndef BLX_PLAN_SCENE_H
 #define BLX_PLAN_SCENE_H
@@ -11,6 +12,7 @@
 #include "core/base/error.h"
 #include "core/base/table.h"
 #include "workload/leader/decide/health.h"
+#include "workload/leader/decide/scene/notes.h"
 #include "workload/leader/decide/scene/roll.h"
 #include "workload/leader/decide/service/table.h"
 #include "workload/leader/decide/waits.h"
@@ -48,6 +50,8 @@ struct blx__scene_service {
 	uint16_t open_columns;      /* has the bit 1 << column for each that decides among them */
 	uint8_t upkeep;             /* has the bit 1 << upkeep for each enum blx__upkeep */
 	bool is_timeless;           /* only a wake-up can change those three */
+	struct blx__service_notes *notes; /* points to the next field */
+	struct blx__service_notes own_notes;
 	int state;
 	int wanted;
 	int seen;
@@ -95,7 +99,6 @@ struct blx__scene_service {
 	bool has_unit;          /* it has had a token, and has not ended since */
 	uint32_t share_version; /* for which is_foreign was found; 0: none */
 	bool is_foreign;        /* another member decides */
-	bool moved;             /* a move of this look changes the service, or it is foreign */
 	bool has_constraints;
 	bool has_data;                      /* a directory (service/data.h) */
 	bool owner_is_barred;               /* by the service's data */
@@ -106,7 +109,6 @@ struct blx__scene_service {
 	uint64_t checked_members;
 	int64_t seen_member; /* 0: the record has no id for seen_node */
 	bool has_colocation;
-	bool is_planned; /* then: this look requests a migration of the colocation */
 	char node[BLX_NAME_SIZE];
 	char owner[BLX_NAME_SIZE];
 	char seen_node[BLX_NAME_SIZE];
@@ -145,13 +147,6 @@ struct blx__scene_power {
 	int64_t at;
 };
 
-/* The claims of a node's capacity in this look (place/chain.h). */
-struct blx__scene_chain {
-	uint32_t length;
-	uint32_t sum;  /* of their guards */
-	uint32_t move; /* the index of their joint move, while services are sharded */
-};
-
 struct blx__scene_node {
 	char name[BLX_NAME_SIZE];
 	uint64_t revision;
@@ -164,10 +159,10 @@ struct blx__scene_node {
 	bool evicted;
 	bool former_units_off;
 	bool gone;
-	uint8_t condition; /* enum blx__node_condition */
-	bool claimed;      /* its member has written the record */
-	bool taken;        /* no further move of this look can place something there */
-	struct blx__scene_chain chain;
+	uint8_t condition;             /* enum blx__node_condition */
+	bool claimed;                  /* its member has written the record */
+	struct blx__node_notes *notes; /* points to the next field */
+	struct blx__node_notes own_notes;
 	/* These three are of this look, if the scene has a service. */
 	bool is_lost;
 	bool is_steady; /* nothing about it makes its services due */
@@ -219,7 +214,8 @@ struct blx__scene_vm {
 	bool is_running;
 	bool has_values; /* addresses, or a CID */
 	char home[BLX_NAME_SIZE];
-	uint64_t agrees_with; /* the revision of its service at which nothing was to do; 0: none */
+	struct blx__agreement_notes *notes; /* points to the next field */
+	struct blx__agreement_notes own_notes;
 };
 
 struct blx__scene_reservation {
@@ -232,21 +228,12 @@ struct blx__scene_reservation {
 	char node[BLX_NAME_SIZE];
 };
 
-/* What scheduler/copies remembers while the record stays as it is. */
+/* The decider decodes the record itself. */
 struct blx__scene_deployment {
 	char name[BLX_NAME_SIZE];
 	uint64_t revision;
-	uint64_t digest;        /* of its copies and of the nodes, at the last decision */
-	uint64_t copies_digest; /* of its copies now; 0: unknown */
-	int64_t rest_ns;        /* for this long, only another digest needs a decision */
-	/* For copies/inputs.c. */
-	bool has_sources;     /* its target names secrets or files */
-	unsigned held_passes; /* in which its copies have waited for their inputs */
-	unsigned keep_tries;  /* passes in a row that have tried to keep contents */
-	/* As of the last decision, for the metrics. */
-	size_t wanted;   /* copies that are to run */
-	bool has_failed; /* the last version of an operator */
-	bool is_waiting; /* for capacity, its minimum or a promotion */
+	struct blx__deployment_notes *notes; /* points to the next field */
+	struct blx__deployment_notes own_notes;
 };
 
 /* job/job.h */
@@ -276,7 +263,8 @@ struct blx__scene_claim {
 	uint64_t revision;
 	bool has_condition;
 	char vm[BLX_NAME_SIZE];
-	uint64_t agrees_with; /* a revision of its VM that lists the claim; 0: none */
+	struct blx__agreement_notes *notes; /* points to the next field */
+	struct blx__agreement_notes own_notes;
 	struct blx__table_link by_vm;
 };
 
@@ -295,22 +283,11 @@ struct blx__scene_share {
 	void *data;
 };
 
-/* What decide/gates.c finds out about the nodes, once in a look. */
-struct blx__scene_gates {
-	bool is_known;
-	bool has_causes; /* false: no wait has a known cause */
-	size_t first;    /* index of the model's first node that must confirm gates */
-};
-
 /* What the hosts of a recovered cluster have reported, as of this look (scene/recovery.h). */
 struct blx__scene_recovery {
 	uint64_t revision; /* of the last recovery; 0: none, or hosts cannot report */
 	const struct blx__scene_node
 		*awaited; /* holds up all services after a restore; NULL: none */
-	/* The rest is found when it is first needed. */
-	bool is_known;
-	const struct blx__scene_node *unheard; /* answers, and has not reported; NULL: none */
-	struct blx__scene_stamps *stamps;      /* owned; of each node that has reported any */
 };
 
 enum blx__scene_roll {
@@ -329,7 +306,9 @@ enum blx__scene_roll {
 };
 
 struct blx__scene {
-	struct blx__waits *waits; /* borrowed from the creator of the scene */
+	struct blx__waits *waits;       /* borrowed from the creator of the scene */
+	struct blx__scene_notes *notes; /* points to the next field */
+	struct blx__scene_notes own_notes;
 	/* of this look, borrowed until the next */
 	const struct blx__tree *tree;
 	blx__kept_ago kept_ago;
@@ -338,8 +317,6 @@ struct blx__scene {
 	struct blx__scene_share share; /* likewise, before each look */
 	uint64_t revision;             /* of the system group */
 	int64_t time_ns;
-	blx_place_model *model; /* owned; NULL: not needed yet */
-	bool has_model;         /* the model is that of this look */
 	struct blx__roll rolls[BLX__SCENE_ROLLS];
 	struct blx__table indexes[BLX__SCENE_INDEXES];
 	uint64_t settled_under;   /* the share and the cluster version of the last look */
@@ -347,50 +324,39 @@ struct blx__scene {
 	uint64_t settled_members; /* that of the last look */
 	int64_t jobs_due_at;      /* no settled job is due before this time */
 	/* the lists of the rolls, borrowed */
-	struct blx__scene_service **services; /* sorted by name */
+	const struct blx__scene_service *const *services; /* sorted by name */
 	size_t services_count;
-	struct blx__scene_node **nodes;
+	const struct blx__scene_node *const *nodes;
 	size_t nodes_count;
-	struct blx__scene_migration **migrations;
+	const struct blx__scene_migration *const *migrations;
 	size_t migrations_count;
-	struct blx__scene_vm **vms;
+	const struct blx__scene_vm *const *vms;
 	size_t vms_count;
-	struct blx__scene_use **uses;
+	const struct blx__scene_use *const *uses;
 	size_t uses_count;
-	struct blx__scene_claim **claims;
+	const struct blx__scene_claim *const *claims;
 	size_t claims_count;
-	struct blx__scene_job **jobs;
+	const struct blx__scene_job *const *jobs;
 	size_t jobs_count;
-	size_t next_job; /* counts those that were looked at */
-	struct blx__scene_deployment **deployments;
+	const struct blx__scene_deployment *const *deployments;
 	size_t deployments_count;
-	size_t copies_count;                   /* among the services, with VIPs */
-	struct blx__scene_migrated **migrated; /* oldest first */
+	size_t copies_count;                               /* among the services, with VIPs */
+	const struct blx__scene_migrated *const *migrated; /* oldest first */
 	size_t migrated_count;
-	size_t migrated_gone; /* how many of these the moves of this look delete */
-	size_t migrated_new;  /* how many the moves of this look add */
-	/* The services behind the last one that this look has placed. 0 if one before it has found
-	 * no node, because such attempts make each look slow. */
-	size_t backlog;
 	struct blx__rule_index rule_index;
-	struct blx__scene_gates gates;
 	struct blx__scene_recovery recovery;
 	int64_t margin_ns;
 	bool has_agents;  /* some node has a fence agent */
-	bool has_taken;   /* some node is taken, or has a chain */
 	bool has_leavers; /* some node has an open drain, or is gone */
 	bool recovered;   /* a host of the cluster before the recovery may still run any service */
 	struct blx__health_limits limits;
 	size_t drain_parallel;
-	bool has_unit_reports;  /* the cluster version allows them */
-	bool has_waivers;       /* likewise */
-	bool has_colocations;   /* likewise */
-	bool has_use_ports;     /* likewise */
-	bool has_host_members;  /* likewise */
-	bool has_outcomes;      /* likewise */
-	size_t next_explained;  /* index of the service at which decide/gates.c continues */
-	size_t next_checked;    /* index of the next service whose constraints are checked */
-	size_t next_deployment; /* index of the next one to decide for */
+	bool has_unit_reports; /* the cluster version allows them */
+	bool has_waivers;      /* likewise */
+	bool has_colocations;  /* likewise */
+	bool has_use_ports;    /* likewise */
+	bool has_host_members; /* likewise */
+	bool has_outcomes;     /* likewise */
 };
 
 void blx__scene_init(struct blx__scene *scene, struct blx__waits *waits);
@@ -409,7 +375,7 @@ int blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree, uint
 bool blx__scene_prepare(struct blx__scene *scene, const struct blx__tree *tree, uint64_t revision);
 
 /* Returns the due entry with that number, in the order of their names. NULL: there are fewer. */
-static inline void *blx__scene_due(
+static inline const void *blx__scene_due(
 	const struct blx__scene *scene, enum blx__scene_roll roll, size_t i)
 {
 	return i < scene->rolls[roll].due_count ? scene->rolls[roll].due[i] : NULL;
@@ -430,9 +396,12 @@ static inline int64_t blx__scene_waited_ns(const struct blx__scene *scene, enum 
 /* Returns NULL if there is no such service. */
 const struct blx__scene_service *blx__scene_service_of(
 	const struct blx__scene *scene, const char *name);
+/* Returns the notes of a service for a change. The next look resets them. */
+struct blx__service_notes *blx__scene_note_service(
+	const struct blx__scene *scene, const struct blx__scene_service *service);
 /* Marks the service as changed by a move of this look. The next look shows the result. */
-void blx__scene_moved(struct blx__scene *scene, const char *name);
-struct blx__scene_node *blx__scene_node_of(struct blx__scene *scene, const char *name);
+void blx__scene_moved(const struct blx__scene *scene, const char *name);
+const struct blx__scene_node *blx__scene_node_of(const struct blx__scene *scene, const char *name);
 /* Returns NULL unless the cluster runs a VM of that name. */
 const struct blx__scene_vm *blx__scene_vm_of(const struct blx__scene *scene, const char *name);
 /* service must be an entry of the scene. */
@@ -457,15 +426,15 @@ int blx__scene_read_as(const struct blx__scene *scene, const struct blx__record 
 void blx__scene_find_nodes(const struct blx__scene *scene, struct blx__scene_service *service);
 
 /* Sets the entry's has_replaced_host. */
-void blx__scene_check_hosts(struct blx__scene *scene, struct blx__scene_service *service);
+void blx__scene_check_hosts(const struct blx__scene *scene, struct blx__scene_service *service);
 
 /* Returns whether this member decides for the service or VM of that name. */
 bool blx__scene_holds(const struct blx__scene *scene, const char *name);
 /* Returns the revision that a new fencing token of that name must exceed. */
 uint64_t blx__scene_revision_of(const struct blx__scene *scene, const char *name);
 
-/* Returns the nodes and what is on them; NULL: out of memory. */
-blx_place_model *blx__scene_model(struct blx__scene *scene);
+/* Returns the nodes and what is on them, which is one of the notes. NULL: out of memory. */
+blx_place_model *blx__scene_model(const struct blx__scene *scene);
 
 /* ---- when a service can be given away --------------------------------------------------- */
 
@@ -488,13 +457,13 @@ int64_t blx__scene_fence_ns(const struct blx__scene *scene,
 /* True if no host of the cluster before the recovery can still run a service with that time to
  * stop. The leader hears none of those hosts, so it counts the longest lease from when it began
  * to lead. */
-bool blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms);
+bool blx__scene_has_outlived(const struct blx__scene *scene, int64_t stop_ms);
 
 /* True if the service can no longer run on the node, because the time of blx__fence_ns() has
  * passed. For a shared service there is no need to wait, and for one that stays no time is enough.
  */
 bool blx__scene_is_fenced(
-	struct blx__scene *scene, const struct blx__scene_service *service, const char *node);
+	const struct blx__scene *scene, const struct blx__scene_service *service, const char *node);
 
 /* True if the node's record says that the service is dead there, and cannot start again
  * (decide/lapse.c). */
@@ -502,7 +471,7 @@ bool blx__scene_has_lapsed(
 	const struct blx__scene_service *service, const struct blx__scene_node *node);
 
 /* True if the service runs nowhere, and will not run until a node gets it. */
-bool blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service);
+bool blx__scene_is_clear(const struct blx__scene *scene, const struct blx__scene_service *service);
 
 /* True while a host of the cluster before a recovery holds up any service. */
 static inline bool blx__scene_is_recovering(const struct blx__scene *scene)
@@ -562,7 +531,7 @@ static inline bool blx__scene_is_managed(const struct blx__scene_service *servic
 /* True if the leader no longer relies on the node: its health is Failed, an operator has
  * evicted it, it is no longer a member, or it has not renewed its lease for too long. Nothing
  * else that its member does matters. */
-bool blx__scene_is_lost(struct blx__scene *scene, const char *node);
+bool blx__scene_is_lost(const struct blx__scene *scene, const char *node);
 /* The same for the entry of a node; NULL: it has none. */
 bool blx__scene_node_is_lost(const struct blx__scene *scene, const struct blx__scene_node *node);
 
@@ -572,14 +541,14 @@ bool blx__scene_node_only_lacks_lease(
 	const struct blx__scene *scene, const struct blx__scene_node *node);
 
 /* True if the node is lost, or its host shuts down. */
-bool blx__scene_is_leaving(struct blx__scene *scene, const char *node);
+bool blx__scene_is_leaving(const struct blx__scene *scene, const char *node);
 
 /* True if there is a member of that name, and no member has written the node's record. */
-bool blx__scene_awaits_member(struct blx__scene *scene, const char *node);
+bool blx__scene_awaits_member(const struct blx__scene *scene, const char *node);
 
 /* True if a service may be given to the node: it is not leaving, and its record says which member
  * it belongs to. Otherwise a later member of the same name could take the record, and the service
  * with it, while the first one's host still runs it. */
-bool blx__scene_can_get(struct blx__scene *scene, const char *node);
+bool blx__scene_can_get(const struct blx__scene *scene, const char *node);
 
 #endif

@@ -167,14 +167,16 @@ static void note_use(const struct blx__item *item, const struct blx__service *fr
 
 static int take_service(const struct blx__item *item, void *entry)
 {
+	struct blx__scene_service *service = entry;
 	BLX__CLEANUP_FREE struct blx__service *record = blx__malloc(sizeof *record);
 	int rv = record != NULL ? decode(BLX_RECORD_SERVICE, item, record) : BLX_ENOMEM;
 
 	if (rv == 0) {
-		service_of(record, entry);
-		note_partner(record, entry);
-		note_colocation(item, record, entry);
-		note_use(item, record, entry);
+		service->notes = &service->own_notes;
+		service_of(record, service);
+		note_partner(record, service);
+		note_colocation(item, record, service);
+		note_use(item, record, service);
 		blx__free(record->extra);
 	}
 	return rv;
@@ -233,6 +235,7 @@ static int take_node(const struct blx__item *item, void *entry)
 	BLX__CLEANUP_FREE struct blx__host *record = blx__malloc(sizeof *record);
 	int rv = record != NULL ? decode(BLX_RECORD_HOST, item, record) : BLX_ENOMEM;
 
+	node->notes = &node->own_notes;
 	if (rv != 0) {
 		return rv;
 	}
@@ -298,6 +301,7 @@ static int take_vm(const struct blx__item *item, void *entry)
 	if (rv != 0) {
 		return rv;
 	}
+	vm->notes = &vm->own_notes;
 	copy_name(vm->home, blx__vm_pinned_node(record));
 	vm->is_managed = blx__vm_is_managed(record);
 	vm->is_running = record->state == BLX_VM_RUNNING;
@@ -352,6 +356,7 @@ static int take_claim(const struct blx__item *item, void *entry)
 		blx__path_format_name(blx__item_key(item) + sizeof ":claims", len, name) != len) {
 		return BLX_EINVAL;
 	}
+	claim->notes = &claim->own_notes;
 	memcpy(claim->vm, blx__item_value(item), item->value_len);
 	claim->has_condition = item->keep_len > 0;
 	return blx__key_child("a vm", ":vms", claim->vm, &vm, NULL) == 0 ? 0 : BLX_EINVAL;
@@ -360,10 +365,11 @@ static int take_claim(const struct blx__item *item, void *entry)
 /* The decider decodes the record when it needs it. */
 static int take_deployment(const struct blx__item *item, void *entry)
 {
+	struct blx__scene_deployment *deployment = entry;
 	size_t at = sizeof BLX__DEPLOYMENTS_DIR;
 	char name[BLX__PATH_TEXT_SIZE];
 
-	(void)entry;
+	deployment->notes = &deployment->own_notes;
 	(void)blx__path_format_name(blx__item_key(item) + at, item->key_len - at, name);
 	return blx__deployment_name_check(name, NULL);
 }

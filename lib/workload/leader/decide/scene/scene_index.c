@@ -25,7 +25,12 @@ struct blx__table_link *blx__index_link(enum blx__scene_index index, void *entry
 	return (void *)((char *)entry + link_offsets[index]);
 }
 
-void *blx__index_next(
+void *blx__index_entry(enum blx__scene_index index, struct blx__table_link *link)
+{
+	return (char *)link - link_offsets[index];
+}
+
+const void *blx__index_next(
 	const struct blx__scene *scene, enum blx__scene_index index, uint64_t key, const void *last)
 {
 	size_t offset = link_offsets[index];
@@ -33,7 +38,7 @@ void *blx__index_next(
 		last != NULL ? blx__table_find_next((const void *)((const char *)last + offset))
 			     : blx__table_find(&scene->indexes[index], key);
 
-	return link != NULL ? (char *)link - offset : NULL;
+	return link != NULL ? blx__index_entry(index, link) : NULL;
 }
 
 size_t blx__scene_find_copies(
@@ -52,7 +57,7 @@ size_t blx__scene_find_copies(
 	return end - *ret_first;
 }
 
-struct blx__scene_deployment *blx__scene_deployment_of(
+const struct blx__scene_deployment *blx__scene_deployment_of(
 	const struct blx__scene *scene, const struct blx__scene_service *copy)
 {
 	char name[BLX_NAME_SIZE] = "";

@@ -7,14 +7,16 @@
 
 /* Returns the link by which the entry is in the index. */
 struct blx__table_link *blx__index_link(enum blx__scene_index index, void *entry);
+/* Returns the entry that has the link. */
+void *blx__index_entry(enum blx__scene_index index, struct blx__table_link *link);
 
 /* Returns the key of a name in an index. That of a unit is its unit_hash. */
 uint64_t blx__index_key(const char *name);
 
 /* Returns the entry with the key that follows last, in no order. last NULL: the first. Different
  * names may have one key. */
-void *blx__index_next(const struct blx__scene *scene, enum blx__scene_index index, uint64_t key,
-	const void *last);
+const void *blx__index_next(const struct blx__scene *scene, enum blx__scene_index index,
+	uint64_t key, const void *last);
 
 #define BLX__FOREACH_INDEXED(entry, scene, index, key)                                             \
 	for ((entry) = blx__index_next(scene, index, key, NULL); (entry) != NULL;                  \
@@ -26,7 +28,7 @@ size_t blx__scene_find_copies(
 	const struct blx__scene *scene, const char *deployment, size_t *ret_first);
 
 /* NULL: the deployment of that copy was removed. */
-struct blx__scene_deployment *blx__scene_deployment_of(
+const struct blx__scene_deployment *blx__scene_deployment_of(
 	const struct blx__scene *scene, const struct blx__scene_service *copy);
 
 #endif

@@ -17,20 +17,19 @@ static void forget(struct blx__scene *scene)
 {
 	size_t i;
 
-	scene->has_model = false;
-	scene->backlog = 0;
-	scene->gates.is_known = false;
+	scene->notes->has_model = false;
+	scene->notes->backlog = 0;
+	scene->notes->gates.is_known = false;
 	scene->has_agents = false;
 	scene->has_leavers = false;
-	if (!scene->has_taken && scene->rolls[BLX__SCENE_NODES].counted == 0) {
+	if (!scene->notes->has_taken && scene->rolls[BLX__SCENE_NODES].counted == 0) {
 		return; /* a pass over 10,000 nodes takes half a millisecond */
 	}
-	scene->has_taken = false;
+	scene->notes->has_taken = false;
 	for (i = 0; i < scene->nodes_count; i++) {
-		struct blx__scene_node *node = scene->nodes[i];
+		const struct blx__scene_node *node = scene->nodes[i];
 
-		node->taken = false;
-		node->chain = (struct blx__scene_chain){.length = 0};
+		*node->notes = (struct blx__node_notes){.taken = false};
 		scene->has_agents = scene->has_agents || node->power.digest != 0;
 		scene->has_leavers =
 			scene->has_leavers || blx__scene_has_open_drain(node) || node->gone;
@@ -77,8 +76,8 @@ int blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree, uint
 	scene->data = data;
 	scene->revision = revision;
 	scene->time_ns = time_ns;
-	scene->migrated_gone = 0;
-	scene->migrated_new = 0;
+	scene->notes->migrated_gone = 0;
+	scene->notes->migrated_new = 0;
 	scene->margin_ns = (int64_t)blx__failover_times_of(tree).margin_ns;
 	scene->recovered = blx__tree_get(tree, (const uint8_t *)BLX__RECOVER_FENCE_KEY,
 				   BLX__RECOVER_FENCE_LEN) != NULL;
@@ -122,13 +121,13 @@ bool blx__scene_prepare(struct blx__scene *scene, const struct blx__tree *tree, 
 		return true;
 	}
 	drop_outdated(scene, revision);
-	scene->has_model = false;
-	if (scene->model == NULL && blx_place_model_create(&scene->model) != 0) {
+	scene->notes->has_model = false;
+	if (scene->notes->model == NULL && blx_place_model_create(&scene->notes->model) != 0) {
 		return true; /* the look does without */
 	}
-	scene->model->gives_services = true;
+	scene->notes->model->gives_services = true;
 	scene->revision = 0; /* of no look */
 	return take_changes(scene, tree, BLX__SCENE_PORTION) != 0 ||
-	       blx__model_grow(scene->model, tree, revision, BLX__SCENE_PORTION) != 0 ||
+	       blx__model_grow(scene->notes->model, tree, revision, BLX__SCENE_PORTION) != 0 ||
 	       !scene->rolls[BLX__SCENE_SERVICES].mark.is_partial;
 }

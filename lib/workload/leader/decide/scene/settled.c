@@ -25,8 +25,9 @@ static bool vm_is_settled(const struct blx__scene *scene, const struct blx__scen
 	if (service == NULL) {
 		return !vm->is_managed;
 	}
-	return service->is_foreign || ((!vm->is_managed || service->revision == vm->agrees_with) &&
-					      blx__vm_reservation_is_settled(scene, service));
+	return service->is_foreign ||
+	       ((!vm->is_managed || service->revision == vm->notes->agrees_with) &&
+		       blx__vm_reservation_is_settled(scene, service));
 }
 
 static bool claim_is_settled(const struct blx__scene *scene, const struct blx__scene_claim *claim)
@@ -37,7 +38,7 @@ static bool claim_is_settled(const struct blx__scene *scene, const struct blx__s
 		return !scene->share.is_sharded;
 	}
 	return vm != NULL &&
-	       (vm->revision == claim->agrees_with || !blx__scene_holds(scene, claim->vm));
+	       (vm->revision == claim->notes->agrees_with || !blx__scene_holds(scene, claim->vm));
 }
 
 bool blx__scene_is_settled(

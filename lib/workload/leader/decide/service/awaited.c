@@ -83,7 +83,7 @@ static bool awaits_renewal(const struct blx__scene *scene, const struct blx__sce
 	return true;
 }
 
-void blx__service_wait_of(struct blx__scene *scene, const struct blx__scene_service *service,
+void blx__service_wait_of(const struct blx__scene *scene, const struct blx__scene_service *service,
 	int64_t age_ns, struct blx__service_wait *ret_wait)
 {
 	enum blx__awaited awaited = blx__service_rule_of(scene, service, ret_wait->text)->await;

@@ -15,7 +15,7 @@ struct blx__service_wait {
 };
 
 /* Follows from the service's rule (table.h). age_ns: how old the silences of the scene are. */
-void blx__service_wait_of(struct blx__scene *scene, const struct blx__scene_service *service,
+void blx__service_wait_of(const struct blx__scene *scene, const struct blx__scene_service *service,
 	int64_t age_ns, struct blx__service_wait *ret_wait);
 
 #endif

@@ -20,7 +20,7 @@
 #define OPEN (-1)
 
 struct query {
-	struct blx__scene *scene;
+	const struct blx__scene *scene;
 	const struct blx__scene_service *service;
 	const struct blx__scene_node *owner; /* NULL: there is none, or it has no record */
 	bool is_final;                       /* this is the second step */
@@ -70,7 +70,7 @@ static int classify_wanted(struct query *query)
 /* A host keeps the order among the services that it has lost, so it must lose the dependents first.
  */
 static bool leaves_at_deadline(
-	struct blx__scene *scene, const struct blx__scene_service *service, const char *node)
+	const struct blx__scene *scene, const struct blx__scene_service *service, const char *node)
 {
 	return strcmp(service->owner, node) == 0 && !service->is_suspended &&
 	       service->migration[0] == '\0' && blx__scene_is_managed(service);
@@ -107,7 +107,7 @@ static int classify_owner(struct query *query)
 static int classify_doubt(const struct query *query)
 {
 	const struct blx__scene_service *service = query->service;
-	struct blx__scene *scene = query->scene;
+	const struct blx__scene *scene = query->scene;
 	bool is_silent =
 		is_owned(query) ||
 		(!blx__scene_is_down(service) &&
@@ -127,7 +127,7 @@ static int classify_doubt(const struct query *query)
 static int classify_holder(struct query *query)
 {
 	const struct blx__scene_service *service = query->service;
-	struct blx__scene *scene = query->scene;
+	const struct blx__scene *scene = query->scene;
 	bool is_fenced;
 
 	if (!is_owned(query)) {
@@ -400,7 +400,8 @@ static uint8_t upkeep_of(const struct blx__scene *scene, const struct blx__scene
 	return (uint8_t)upkeep;
 }
 
-static struct query query_of(struct blx__scene *scene, const struct blx__scene_service *service)
+static struct query query_of(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	return (struct query){.scene = scene,
 		.service = service,
@@ -408,7 +409,7 @@ static struct query query_of(struct blx__scene *scene, const struct blx__scene_s
 		.elsewhere = OPEN};
 }
 
-void blx__service_classify(struct blx__scene *scene, struct blx__scene_service *service)
+void blx__service_classify(const struct blx__scene *scene, struct blx__scene_service *service)
 {
 	struct query query = query_of(scene, service);
 
@@ -419,7 +420,7 @@ void blx__service_classify(struct blx__scene *scene, struct blx__scene_service *
 			       service->migration[0] == '\0' && !blx__scene_is_recovering(scene);
 }
 
-const struct blx__service_rule *blx__service_rule_of(struct blx__scene *scene,
+const struct blx__service_rule *blx__service_rule_of(const struct blx__scene *scene,
 	const struct blx__scene_service *service, char ret_detail[BLX__DETAIL_MAX])
 {
 	struct blx__rule_set rules = service->rules;

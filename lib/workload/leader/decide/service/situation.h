@@ -13,11 +13,11 @@
 /* The first step. It sets the entry's rules and upkeep. It must read nothing for a rule that rests,
  * unless scene/queue.c wakes the service when that changes. The same holds for a service that has
  * never had a node, except after a recovery: thousands of these may wait for their turn. */
-void blx__service_classify(struct blx__scene *scene, struct blx__scene_service *service);
+void blx__service_classify(const struct blx__scene *scene, struct blx__scene_service *service);
 
 /* The second step. If the situation has a detail for a revocation, ret_detail gets it; otherwise it
  * is empty. */
-const struct blx__service_rule *blx__service_rule_of(struct blx__scene *scene,
+const struct blx__service_rule *blx__service_rule_of(const struct blx__scene *scene,
 	const struct blx__scene_service *service, char ret_detail[BLX__DETAIL_MAX]);
 
 /* Returns whether the second step may find that action. */
@@ -37,7 +37,7 @@ static inline bool blx__service_has_upkeep(
 static inline bool blx__service_needs_upkeep(
 	const struct blx__scene_service *service, enum blx__upkeep upkeep)
 {
-	return blx__service_has_upkeep(service, upkeep) && !service->moved;
+	return blx__service_has_upkeep(service, upkeep) && !service->notes->moved;
 }
 
 /* Returns whether a pass may skip the service. */

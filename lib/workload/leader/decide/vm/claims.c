@@ -470,8 +470,8 @@ int blx__claims_update(struct blx__hand *hand, struct blx__claims *taken, const 
 /* ---- claims without a condition ------------------------------------------------- */
 
 /* The VM cannot leave the system group before this is done. */
-static void drop_condition(
-	struct blx__scene *scene, const struct blx__scene_claim *claim, struct blx__moves *moves)
+static void drop_condition(const struct blx__scene *scene, const struct blx__scene_claim *claim,
+	struct blx__moves *moves)
 {
 	struct blx__hand hand;
 
@@ -481,8 +481,8 @@ static void drop_condition(
 	blx__hand_end(&hand, moves, NULL);
 }
 
-static void free_unless_listed(
-	struct blx__scene *scene, struct blx__scene_claim *claim, struct blx__moves *moves)
+static void free_unless_listed(const struct blx__scene *scene, const struct blx__scene_claim *claim,
+	struct blx__moves *moves)
 {
 	BLX__CLEANUP_FREE struct blx__vm *vm = blx__malloc(sizeof *vm);
 	struct blx__hand hand;
@@ -493,7 +493,7 @@ static void free_unless_listed(
 	}
 	blx__free(vm->extra);
 	if (is_listed(vm->claims, vm->claims_count, claim->name)) {
-		claim->agrees_with = revision;
+		claim->notes->agrees_with = revision;
 		return;
 	}
 	blx__hand_begin_for(&hand, scene, claim->vm);
@@ -503,9 +503,9 @@ static void free_unless_listed(
 	blx__hand_end(&hand, moves, NULL);
 }
 
-void blx__plan_claims(struct blx__scene *scene, struct blx__moves *moves)
+void blx__plan_claims(const struct blx__scene *scene, struct blx__moves *moves)
 {
-	struct blx__scene_claim *claim;
+	const struct blx__scene_claim *claim;
 
 	BLX__FOREACH_DUE (claim, scene, BLX__SCENE_CLAIMS, !blx__moves_full(moves)) {
 		const struct blx__scene_vm *vm;
@@ -517,7 +517,7 @@ void blx__plan_claims(struct blx__scene *scene, struct blx__moves *moves)
 			continue;
 		}
 		vm = blx__roll_find(&scene->rolls[BLX__SCENE_VMS], claim->vm);
-		if ((vm == NULL || vm->revision != claim->agrees_with) &&
+		if ((vm == NULL || vm->revision != claim->notes->agrees_with) &&
 			blx__scene_holds(scene, claim->vm)) {
 			free_unless_listed(scene, claim, moves);
 		}

@@ -80,7 +80,7 @@ void blx__live_lose(const struct blx__scene *scene, struct blx__migration *migra
 }
 
 /* The guard has then begun to stop the guest, even if the host's clock is slow by a tenth. */
-static bool has_lost_lease(struct blx__scene *scene, const struct blx__scene_service *service)
+static bool has_lost_lease(const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	const struct blx__scene_node *node = blx__scene_node_of(scene, service->owner);
 
@@ -89,8 +89,8 @@ static bool has_lost_lease(struct blx__scene *scene, const struct blx__scene_ser
 	       scene->kept_ago(node->name, scene->data) >= node->lease_ms * BLX__NS_PER_MS * 9 / 8;
 }
 
-void blx__live_end_rollback(struct blx__scene *scene, const struct blx__scene_service *service,
-	struct blx__migration *migration)
+void blx__live_end_rollback(const struct blx__scene *scene,
+	const struct blx__scene_service *service, struct blx__migration *migration)
 {
 	static const char lost[] = "; the guest was lost, and boots again";
 

@@ -45,7 +45,7 @@ void blx__live_lose(const struct blx__scene *scene, struct blx__migration *migra
 
 /* The rollback ends, and the source may own the VM. Adds to the error that the guest was lost, if
  * it was. */
-void blx__live_end_rollback(struct blx__scene *scene, const struct blx__scene_service *service,
-	struct blx__migration *migration);
+void blx__live_end_rollback(const struct blx__scene *scene,
+	const struct blx__scene_service *service, struct blx__migration *migration);
 
 #endif

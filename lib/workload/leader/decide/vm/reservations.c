@@ -20,11 +20,11 @@ static bool is_on_node(const struct blx__scene_service *service)
 
 static bool is_to_decide(const struct blx__scene_service *service)
 {
-	return !service->moved && service->migration[0] == '\0';
+	return !service->notes->moved && service->migration[0] == '\0';
 }
 
 /* service NULL: there is none. */
-static void release(struct blx__scene *scene, const struct blx__scene_reservation *stored,
+static void release(const struct blx__scene *scene, const struct blx__scene_reservation *stored,
 	const struct blx__scene_service *service, struct blx__moves *moves)
 {
 	struct blx__hand hand;
@@ -40,7 +40,7 @@ static void release(struct blx__scene *scene, const struct blx__scene_reservatio
 }
 
 /* revision: of the stored reservation; 0: there is none. */
-static void reserve(struct blx__scene *scene, const struct blx__scene_service *service,
+static void reserve(const struct blx__scene *scene, const struct blx__scene_service *service,
 	bool is_bound, uint64_t revision, struct blx__moves *moves)
 {
 	struct blx__reservation reservation = {.cpu = service->cpu,
@@ -84,7 +84,7 @@ bool blx__vm_reservation_is_settled(
 }
 
 /* A start is always seen as Pending first, however quickly the guest boots. */
-static void follow(struct blx__scene *scene, const struct blx__scene_vm *vm,
+static void follow(const struct blx__scene *scene, const struct blx__scene_vm *vm,
 	const struct blx__scene_service *service, struct blx__moves *moves)
 {
 	const struct blx__scene_reservation *stored =
@@ -100,7 +100,7 @@ static void follow(struct blx__scene *scene, const struct blx__scene_vm *vm,
 	}
 }
 
-void blx__plan_reservations(struct blx__scene *scene, struct blx__moves *moves)
+void blx__plan_reservations(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	const struct blx__scene_reservation *stored;
 	const struct blx__scene_vm *vm;

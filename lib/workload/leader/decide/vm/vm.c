@@ -250,7 +250,7 @@ static void derive(struct step *step)
 /* ---- a step --------------------------------------------------------------------- */
 
 /* False: out of memory, or a record is not valid. Call step_finish() in either case. */
-static bool step_begin(struct step *step, struct blx__scene *scene, const char *name)
+static bool step_begin(struct step *step, const struct blx__scene *scene, const char *name)
 {
 	int of_vm = blx__scene_read(scene, BLX_RECORD_VM, name, &step->vm, &step->vm_revision);
 	int of_service = blx__scene_read(
@@ -363,10 +363,10 @@ static bool has_step(struct step **step)
 	return *step != NULL;
 }
 
-void blx__plan_vms(struct blx__scene *scene, struct blx__moves *moves)
+void blx__plan_vms(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	BLX__CLEANUP_FREE struct step *step = NULL;
-	struct blx__scene_vm *vm;
+	const struct blx__scene_vm *vm;
 	const struct blx__scene_service *service;
 
 	BLX__FOREACH_DUE (vm, scene, BLX__SCENE_VMS, !blx__moves_full(moves)) {
@@ -374,10 +374,11 @@ void blx__plan_vms(struct blx__scene *scene, struct blx__moves *moves)
 
 		service = blx__scene_service_of(scene, vm->name);
 		is_due = service == NULL ? blx__scene_holds(scene, vm->name)
-					 : !service->moved && service->revision != vm->agrees_with;
+					 : !service->notes->moved &&
+						   service->revision != vm->notes->agrees_with;
 		if (vm->is_managed && is_due && has_step(&step)) {
 			if (step_begin(step, scene, vm->name) && follow(step, moves)) {
-				vm->agrees_with = step->service_revision;
+				vm->notes->agrees_with = step->service_revision;
 			}
 			step_finish(step);
 		}
