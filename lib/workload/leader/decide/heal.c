@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Corrects those fields of a record that follow from the owner and the reported state. */
 #include "workload/leader/decide/deciders.h"
+#include "workload/leader/decide/scene/settled.h"
 #include "store/record/service/outcome.h"
 #include "workload/leader/decide/scene/recovery.h"
 #include "core/base/assert.h"
@@ -183,13 +184,19 @@ static bool is_unreadable(const struct blx__scene *scene, const char *name)
 	       blx__tree_get(scene->tree, key.bytes, key.len) != NULL;
 }
 
+/* Clients may keep placements without a token for services of their own. */
+bool blx__placement_is_settled(
+	const struct blx__scene *scene, const struct blx__scene_placement *placement)
+{
+	return placement->epoch <= 0 || blx__scene_service_of(scene, placement->name) != NULL;
+}
+
 void blx__plan_orphans(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	const struct blx__scene_placement *placement;
 
 	BLX__FOREACH_DUE (placement, scene, BLX__SCENE_PLACEMENTS, !blx__moves_full(moves)) {
-		/* Clients may keep placements without a token for services of their own. */
-		if (blx__scene_service_of(scene, placement->name) == NULL && placement->epoch > 0 &&
+		if (!blx__placement_is_settled(scene, placement) &&
 			blx__scene_holds(scene, placement->name) &&
 			!is_unreadable(scene, placement->name)) {
 			delete_placement(scene, placement, moves);

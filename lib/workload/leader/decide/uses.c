@@ -6,6 +6,7 @@
 #include "core/base/format.h"
 #include "core/base/mem.h"
 #include "workload/leader/decide/deciders.h"
+#include "workload/leader/decide/scene/settled.h"
 #include "workload/leader/decide/scene/scene_index.h"
 #include "workload/leader/decide/service/situation.h"
 #include "store/kv/path.h"
@@ -231,6 +232,12 @@ static void correct(const struct blx__scene *scene, const char *name, uint64_t r
 	blx__hand_drop(&hand);
 }
 
+/* A wrong use makes its service due. */
+bool blx__use_is_settled(const struct blx__scene *scene, const struct blx__scene_use *use)
+{
+	return blx__scene_service_of(scene, use->name) != NULL;
+}
+
 void blx__plan_uses(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	size_t i = 0;
@@ -242,7 +249,7 @@ void blx__plan_uses(const struct blx__scene *scene, struct blx__moves *moves)
 		const struct blx__scene_use *use = blx__scene_due(scene, BLX__SCENE_USES, k);
 
 		if (use != NULL && (service == NULL || strcmp(use->name, service->name) < 0)) {
-			if (blx__scene_service_of(scene, use->name) == NULL &&
+			if (!blx__use_is_settled(scene, use) &&
 				blx__scene_holds(scene, use->name)) {
 				correct(scene, use->name, 0, moves);
 			}

@@ -5,6 +5,7 @@
 #include "core/base/hex.h"
 #include "core/base/mem.h"
 #include "workload/leader/decide/deciders.h"
+#include "workload/leader/decide/scene/settled.h"
 #include "placement/reserve.h"
 #include "store/kv/path.h"
 
@@ -503,22 +504,28 @@ static void free_unless_listed(const struct blx__scene *scene, const struct blx_
 	blx__hand_end(&hand, moves, NULL);
 }
 
+bool blx__claim_is_settled(const struct blx__scene *scene, const struct blx__scene_claim *claim)
+{
+	const struct blx__scene_vm *vm = blx__roll_find(&scene->rolls[BLX__SCENE_VMS], claim->vm);
+
+	if (claim->has_condition) {
+		return !scene->share.is_sharded;
+	}
+	return vm != NULL &&
+	       (vm->revision == claim->notes->agrees_with || !blx__scene_holds(scene, claim->vm));
+}
+
 void blx__plan_claims(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	const struct blx__scene_claim *claim;
 
 	BLX__FOREACH_DUE (claim, scene, BLX__SCENE_CLAIMS, !blx__moves_full(moves)) {
-		const struct blx__scene_vm *vm;
-
-		if (claim->has_condition) {
-			if (scene->share.is_sharded && !scene->share.is_remote) {
-				drop_condition(scene, claim, moves);
-			}
+		if (blx__claim_is_settled(scene, claim)) {
 			continue;
 		}
-		vm = blx__roll_find(&scene->rolls[BLX__SCENE_VMS], claim->vm);
-		if ((vm == NULL || vm->revision != claim->notes->agrees_with) &&
-			blx__scene_holds(scene, claim->vm)) {
+		if (claim->has_condition && !scene->share.is_remote) {
+			drop_condition(scene, claim, moves);
+		} else if (!claim->has_condition && blx__scene_holds(scene, claim->vm)) {
 			free_unless_listed(scene, claim, moves);
 		}
 	}

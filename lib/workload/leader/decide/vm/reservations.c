@@ -109,8 +109,9 @@ void blx__plan_reservations(const struct blx__scene *scene, struct blx__moves *m
 		const struct blx__scene_service *service =
 			stored->is_of_vm ? blx__scene_service_of(scene, stored->name) : NULL;
 
-		if (service != NULL ? is_to_decide(service) && !is_on_node(service)
-				    : stored->is_of_vm && blx__scene_holds(scene, stored->name)) {
+		if (!blx__reservation_is_settled(stored, service) &&
+			(service != NULL ? is_to_decide(service)
+					 : blx__scene_holds(scene, stored->name))) {
 			release(scene, stored, service, moves);
 		}
 	}

@@ -22,6 +22,7 @@
 #include "core/base/texts.h"
 #include "workload/leader/decide/vm/claims.h"
 #include "workload/leader/decide/deciders.h"
+#include "workload/leader/decide/scene/settled.h"
 #include "workload/leader/decide/gates.h"
 #include "workload/leader/decide/service/situation.h"
 #include "store/record/deployment/copy.h"
@@ -363,6 +364,11 @@ static bool has_step(struct step **step)
 	return *step != NULL;
 }
 
+bool blx__vm_agrees(const struct blx__scene_vm *vm, const struct blx__scene_service *service)
+{
+	return !vm->is_managed || (service != NULL && service->revision == vm->notes->agrees_with);
+}
+
 void blx__plan_vms(const struct blx__scene *scene, struct blx__moves *moves)
 {
 	BLX__CLEANUP_FREE struct step *step = NULL;
@@ -370,13 +376,11 @@ void blx__plan_vms(const struct blx__scene *scene, struct blx__moves *moves)
 	const struct blx__scene_service *service;
 
 	BLX__FOREACH_DUE (vm, scene, BLX__SCENE_VMS, !blx__moves_full(moves)) {
-		bool is_due;
-
 		service = blx__scene_service_of(scene, vm->name);
-		is_due = service == NULL ? blx__scene_holds(scene, vm->name)
-					 : !service->notes->moved &&
-						   service->revision != vm->notes->agrees_with;
-		if (vm->is_managed && is_due && has_step(&step)) {
+		if (!blx__vm_agrees(vm, service) &&
+			(service != NULL ? !service->notes->moved
+					 : blx__scene_holds(scene, vm->name)) &&
+			has_step(&step)) {
 			if (step_begin(step, scene, vm->name) && follow(step, moves)) {
 				vm->notes->agrees_with = step->service_revision;
 			}
