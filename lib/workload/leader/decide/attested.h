@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Judges the attestations of a host (service/attestation.h), by the leader's monotonic clock.
+ * Judges the attestations of a host (service/attestation.h), in leader time.
  * The last one must be younger than the host's lease, and must cover each group that has a leader.
  * A group without a leader needs no cover, because every replica of it soon counts as outdated.
  * Pure.

@@ -98,7 +98,7 @@ struct blx__attester blx__hosts_attester(struct blx__hosts *hosts, const char *n
 	const struct blx__host_kept *host = host_of(hosts, name, false);
 
 	if (hosts->attests_since_ns == 0) {
-		hosts->attests_since_ns = blx__group_now_ns(hosts->group);
+		hosts->attests_since_ns = blx__leader_time_ns(hosts->group);
 	}
 	return host != NULL && host->attester.has_attested
 		       ? host->attester
@@ -335,7 +335,7 @@ static void take_attestation(
 	host->member = body->id;
 	attester->last = body->attestation;
 	attester->has_attested = true;
-	attester->heard_ns = blx__group_now_ns(hosts->group);
+	attester->heard_ns = blx__leader_time_ns(hosts->group);
 	blx__attestation_gap_follow(
 		&attester->gap, &attester->last, &hosts->needed, attester->heard_ns);
 }

@@ -3,6 +3,7 @@
 #include "workload/leader/loop/hosts.h"
 
 #include "cluster/group/group.h"
+#include "cluster/group/leader_time.h"
 
 /* The leader of a group may be cut off from this one, and still serve the members between them. */
 static void add_witness(struct blx__hosts *hosts, const struct blx__host_kept *host,
@@ -20,7 +21,7 @@ static void add_witness(struct blx__hosts *hosts, const struct blx__host_kept *h
 
 void blx__hosts_follow_groups(struct blx__hosts *hosts, const struct blx__service_groups *groups)
 {
-	uint64_t now = blx__group_now_ns(hosts->group);
+	uint64_t now = blx__leader_time_ns(hosts->group);
 
 	if (hosts->term != blx__group_term(hosts->group)) {
 		return; /* the list is that of an earlier term */

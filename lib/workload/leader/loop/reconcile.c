@@ -231,6 +231,7 @@ static void judge_attestation(struct blx__reconcile *reconcile, const struct blx
 	struct blx__node_heard *heard)
 {
 	const struct blx__reconcile_ops *ops = reconcile->ops;
+	uint64_t now_ns = (uint64_t)reconcile->waits.now_ns;
 	struct blx__attester attester;
 
 	if (ops->attester == NULL) {
@@ -238,11 +239,11 @@ static void judge_attestation(struct blx__reconcile *reconcile, const struct blx
 	}
 	ops->attester(node->name, &attester, reconcile->data);
 	if (!attester.has_attested) {
-		uint64_t seen_ns = reconcile->looked_ns - (uint64_t)first_wait_ns(reconcile, node);
+		uint64_t seen_ns = now_ns - (uint64_t)first_wait_ns(reconcile, node);
 
 		attester.heard_ns = attester.heard_ns > seen_ns ? attester.heard_ns : seen_ns;
 	}
-	blx__attester_judge(&attester, node->facts.lease, reconcile->looked_ns, heard);
+	blx__attester_judge(&attester, node->facts.lease, now_ns, heard);
 }
 
 /* Returns what is known of the node's member. Nothing is heard of a member that was removed

@@ -33,7 +33,7 @@ struct blx__recorded_silence {
 };
 
 struct blx__reconcile_ops {
-	uint64_t (*mono_ns)(void *data); /* for the pace of the passes, and for attestations */
+	uint64_t (*mono_ns)(void *data); /* for the pace of the passes */
 	uint64_t (*leader_ns)(void *data);
 	int64_t (*wall_ns)(void *data);
 	/* Returns an image; the caller owns the reference. NULL: out of memory. */
