@@ -22,6 +22,7 @@
 #include "conditions.h"
 #include "nemesis.h"
 #include "outcomes.h"
+#include "stopwatch.h"
 #include "store/watch/history.h"
 #include "tally.h"
 
@@ -81,17 +82,21 @@ struct sim_instance {
 
 /* A service or a deployment lacks an instance that it could have. */
 struct sim_gap {
-	uint64_t since_ns;       /* 0: it does not */
-	struct sim_restart held; /* the last restart of its times, also from before the gap */
-	unsigned hosts;          /* a bit for each host that has fitted since then */
-	unsigned causes;         /* a bit for each enum sim_cause */
-	uint64_t pause_ns;       /* the longest that its records have asked for */
-	uint64_t lease_ns;       /* likewise, of its hosts */
-	uint64_t failover_ns;    /* likewise: a new owner may agree on a shorter stop timeout */
-	uint64_t move_ns;        /* likewise */
-	uint64_t partners_ns;    /* likewise, for the stops of the rest of its colocation */
-	int64_t failures;        /* in its record at the last poll */
-	int64_t retries;         /* failures within the gap */
+	uint64_t since_ns;         /* 0: it does not */
+	struct sim_restart held;   /* the last restart of its times, also from before the gap */
+	struct sim_restart paused; /* likewise, the end of their last pause */
+	struct sim_stopwatch watch;
+	uint64_t elections;   /* of the conditions, at the last poll */
+	unsigned hosts;       /* a bit for each host that has fitted since the pause */
+	unsigned suited;      /* likewise since the restart, but for gray faults */
+	unsigned causes;      /* a bit for each enum sim_cause */
+	uint64_t pause_ns;    /* the longest that its records have asked for */
+	uint64_t lease_ns;    /* likewise, of its hosts */
+	uint64_t failover_ns; /* likewise: a new owner may agree on a shorter stop timeout */
+	uint64_t move_ns;     /* likewise */
+	uint64_t partners_ns; /* likewise, for the stops of the rest of its colocation */
+	int64_t failures;     /* in its record at the last poll */
+	int64_t retries;      /* failures within the gap */
 };
 
 /* The last record of a service, as far as it concerns the others of its colocation. */
@@ -139,6 +144,7 @@ struct sim_availability {
 	struct sim_partner partners[SIM_UNITS];
 	/* Of availability_waits.c, at this poll. */
 	unsigned takes_work;          /* a bit for each host */
+	unsigned is_gray;             /* likewise: it takes none, but only for a gray fault */
 	enum sim_excuse unsound_node; /* of any host with a node; SIM_JUDGED: all are sound */
 	/* Of availability_recovery.c. */
 	struct sim_restart disturbed[SIM_UNITS]; /* by an operator, or by a fault of the unit */
@@ -310,7 +316,7 @@ enum sim_excuse sim_excuse_wait(
 enum sim_excuse sim_excuse_placement(
 	const struct sim_availability *judge, const struct sim_claim *claim);
 
-/* The gap takes on the restarts of the service's host and group. */
+/* The gap takes on the restarts and pauses of the service's host and group. */
 void sim_gap_follow(
 	const struct sim_availability *judge, struct sim_gap *gap, const struct sim_claim *claim);
 

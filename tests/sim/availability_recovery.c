@@ -3,7 +3,10 @@
 #include "availability.h"
 
 #include "availability_vm.h"
+#include "cluster/group/version.h"
+#include "cluster/member/impl.h"
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "deployer.h"
 #include "scenarios.h"
 #include "meddler.h"
@@ -22,6 +25,10 @@
 
 /* A simulated start takes at most this long, after a reload of PID 1. */
 #define START_NS (SIM_S + SIM_REPORT_NS)
+
+/* The leader's longest wait without a checkpoint. A checkpoint is no older either, or else by a
+ * quarter of its term. */
+#define ELECTION_SETBACK_NS (5 * SIM_S)
 
 typedef unsigned long long ull;
 
@@ -150,9 +157,29 @@ static void gap_open(const struct sim_availability *judge, struct sim_gap *gap)
 	if (gap->since_ns == 0) {
 		*gap = (struct sim_gap){.since_ns = now_of(judge),
 			.held = gap->held,
+			.paused = gap->paused,
+			.elections = judge->conditions.elections,
 			.hosts = gap->hosts,
+			.suited = gap->suited,
 			.failures = -1};
 	}
+}
+
+/* The leader's waits run from its election on. Only the other rules are held for longer. */
+static void gap_pause(
+	const struct sim_availability *judge, struct sim_gap *gap, struct sim_restart until)
+{
+	if (until.excuse == SIM_EXCUSE_NEW_LEADER) {
+		until = (struct sim_restart){
+			.at_ns = until.at_ns - sim_repeat_ns(judge->cluster), .excuse = SIM_JUDGED};
+	}
+	sim_restart_merge(&gap->paused, until);
+}
+
+static enum sim_excuse gap_excuse(const struct sim_availability *judge, const struct sim_gap *gap)
+{
+	return sim_first_excuse(sim_tally_excuse_of(&judge->tally, gap->held),
+		sim_tally_excuse_of(&judge->tally, gap->paused));
 }
 
 /* A service that depends on others may wait for the group of any of them. */
@@ -163,15 +190,16 @@ void sim_gap_follow(
 	const struct blx__service *service = claim->service;
 	const struct sim_member *host = sim_host_named(judge->cluster, blx__service_host(service));
 
-	sim_restart_merge(&gap->held, conditions->since);
+	gap_pause(judge, gap, conditions->since);
 	sim_restart_merge(&gap->held, judge->disturbed[claim->unit]);
 	sim_restart_merge(&gap->held, sim_vm_last_fault(judge->cluster, claim->unit));
-	sim_restart_merge(&gap->held, sim_shard_examine(conditions, claim->name, host).steps);
+	gap_pause(judge, gap, sim_shard_examine(conditions, claim->name, host).steps);
 	if (service->after_count > 0 || blx__service_is_copy(service)) {
-		sim_restart_merge(&gap->held, sim_shards_since(conditions, host));
+		gap_pause(judge, gap, sim_shards_since(conditions, host));
 	}
 	if (host != NULL) {
-		sim_restart_merge(&gap->held, conditions->hosts[host->number].since);
+		sim_restart_merge(&gap->held, conditions->hosts[host->number].changed);
+		gap_pause(judge, gap, conditions->hosts[host->number].since);
 	}
 	if (host != NULL && conditions->hosts[host->number].is == SIM_HOST_SOUND &&
 		sim_host_doubts_lease(judge, host->number)) {
@@ -228,10 +256,34 @@ static void gap_note(
 	}
 }
 
-static void gap_judge(struct sim_availability *judge, const struct sim_gap *gap, const char *name,
+/* Returns the time after which a failover survives any election. A silence has a checkpoint when
+ * the host's lease has expired, at the latest. It gets none if the node has no lease of its own. */
+static uint64_t recorded_ns_of(const struct sim_availability *judge, const struct sim_gap *gap)
+{
+	if ((gap->causes & (1U << SIM_CAUSE_SILENT | 1U << SIM_CAUSE_DISK)) == 0) {
+		return 0;
+	}
+	if (blx__group_version(judge->conditions.leader->node->group) < BLX__FORMAT_LEADER_CLOCK ||
+		gap->lease_ns >= BLX__SETTING_LEASE_MAX_MS * SIM_MS) {
+		return UINT64_MAX;
+	}
+	return sim_later_ns(gap->lease_ns, judge->times.lease_ns);
+}
+
+static void gap_count(const struct sim_availability *judge, struct sim_gap *gap)
+{
+	sim_stopwatch_follow(&gap->watch, now_of(judge),
+		sim_later_ns(gap->since_ns, gap->held.at_ns), gap->paused.at_ns, START_NS);
+	if (gap->elections != judge->conditions.elections) {
+		gap->elections = judge->conditions.elections;
+		sim_stopwatch_note_election(
+			&gap->watch, ELECTION_SETBACK_NS, recorded_ns_of(judge, gap));
+	}
+}
+
+static void gap_judge(struct sim_availability *judge, struct sim_gap *gap, const char *name,
 	const struct blx__service *service, const char *report)
 {
-	uint64_t since_ns = sim_later_ns(gap->since_ns, gap->held.at_ns);
 	uint64_t bound_ns = gap->pause_ns + gap->partners_ns + START_NS;
 	enum sim_cause worst = SIM_CAUSE_EXIT;
 	struct sim_times times = judge->times;
@@ -248,7 +300,12 @@ static void gap_judge(struct sim_availability *judge, const struct sim_gap *gap,
 	}
 	bound_ns += worst == SIM_CAUSE_EXIT ? delay_ns(&times, service, worst) : 0;
 	bound_ns += sim_later_ns(gap->move_ns, sim_move_ns(service)) - sim_move_ns(service);
-	if (sim_is_late(judge, since_ns, bound_ns)) {
+	gap_count(judge, gap);
+	bound_ns +=
+		judge->conditions.elected_ns + sim_repeat_ns(judge->cluster) > gap->watch.started_ns
+			? sim_repeat_ns(judge->cluster)
+			: 0;
+	if (sim_is_late(judge, sim_stopwatch_since_ns(&gap->watch), bound_ns)) {
 		sim_fail(judge->cluster->world,
 			"recovery: a healthy host fits %s, but it does not answer within %llu ms "
 			"after %s: %s",
@@ -266,15 +323,23 @@ static enum sim_excuse excuse_no_fit(const struct sim_availability *judge)
 		       : sim_first_excuse(judge->unsound_node, SIM_EXCUSE_NO_FIT);
 }
 
-/* The times count from when one host has fitted without a break. */
+/* The times count from when one host has fitted without a break. Its gray faults pause them. */
 static enum sim_excuse gap_note_fitting(
 	const struct sim_availability *judge, struct sim_gap *gap, unsigned hosts)
 {
-	if (gap->hosts != 0 && (gap->hosts & hosts) == 0) {
-		sim_restart_at(&gap->held, now_of(judge), SIM_EXCUSE_NO_FIT);
+	enum sim_excuse excuse = gap->hosts != 0 ? SIM_EXCUSE_NO_FIT : SIM_JUDGED;
+	bool is_broken = (gap->hosts & hosts) == 0;
+
+	gap->suited &= hosts | judge->is_gray;
+	if (gap->suited != 0 && is_broken) {
+		sim_restart_at(
+			&gap->paused, now_of(judge), hosts == 0 ? excuse_no_fit(judge) : excuse);
+	} else if (gap->suited == 0 && hosts != 0) {
+		sim_restart_at(&gap->held, now_of(judge), excuse);
 	}
-	gap->hosts = (gap->hosts & hosts) != 0 ? gap->hosts & hosts : hosts;
-	return hosts != 0 ? SIM_JUDGED : excuse_no_fit(judge);
+	gap->suited = gap->suited != 0 ? gap->suited : hosts;
+	gap->hosts = is_broken ? hosts : gap->hosts & hosts;
+	return gap->suited != 0 ? SIM_JUDGED : excuse_no_fit(judge);
 }
 
 /* Closes, drops or judges the gap of one service. An instance that has answered since the last poll
@@ -292,7 +357,7 @@ static enum sim_excuse gap_settle(struct sim_availability *judge, const struct s
 		gap_note(judge, gap, claim);
 		gap_judge(judge, gap, claim->name, claim->service, claim->cause);
 	}
-	return sim_first_excuse(excuse, sim_tally_excuse_of(&judge->tally, gap->held));
+	return sim_first_excuse(excuse, gap_excuse(judge, gap));
 }
 
 enum sim_excuse sim_recovery_judge(struct sim_availability *judge, const struct sim_claim *claim)
@@ -333,6 +398,7 @@ enum sim_excuse sim_recovery_judge_vip(
 	}
 	sim_gap_follow(judge, gap, claim);
 	sim_restart_merge(&gap->held, judge->copies_gap.held);
+	sim_restart_merge(&gap->paused, judge->copies_gap.paused);
 	return gap_settle(judge, claim, answers, excuse);
 }
 
@@ -359,12 +425,12 @@ static unsigned count_possible(
 	unsigned hosts = sim_fitting_hosts(judge, unit);
 	unsigned count = (unsigned)__builtin_popcount(hosts);
 
-	sim_restart_merge(&gap->held, judge->conditions.since);
+	gap_pause(judge, gap, judge->conditions.since);
 	sim_restart_merge(&gap->held, judge->disturbed[unit]);
-	sim_restart_merge(&gap->held, sim_shards_since(&judge->conditions, NULL));
+	gap_pause(judge, gap, sim_shards_since(&judge->conditions, NULL));
 	if (sim_shards_lag(
 		    &judge->conditions, judge->conditions.leader)) { /* it makes the copies */
-		sim_restart_at(&gap->held, now_of(judge), SIM_EXCUSE_HOST_LAGS_IN_GROUP);
+		sim_restart_at(&gap->paused, now_of(judge), SIM_EXCUSE_HOST_LAGS_IN_GROUP);
 	}
 	if ((hosts & ~gap->hosts) != 0) {
 		sim_restart_at(&gap->held, now_of(judge), SIM_EXCUSE_NO_FIT);
@@ -398,7 +464,7 @@ static enum sim_excuse judge_deployment(
 		gap->since_ns = sim_later_ns(gap->since_ns, judge->lost_ns[unit]);
 		gap_judge(judge, gap, "a copy of " SIM_DEPLOYMENT, &template, record->detail);
 	}
-	return possible > 0 ? sim_tally_excuse_of(&judge->tally, gap->held) : excuse_no_fit(judge);
+	return possible > 0 ? gap_excuse(judge, gap) : excuse_no_fit(judge);
 }
 
 /* The rule is about the number of copies, so all copies share one result. A deployment without any

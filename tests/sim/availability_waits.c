@@ -30,6 +30,7 @@ void sim_waits_poll(struct sim_availability *judge)
 	static struct blx__host node;
 
 	judge->takes_work = 0;
+	judge->is_gray = 0;
 	judge->unsound_node = SIM_JUDGED;
 	for (unsigned i = 0; i < judge->cluster->count; i++) {
 		const struct sim_member *host = &judge->cluster->members[i];
@@ -45,6 +46,11 @@ void sim_waits_poll(struct sim_availability *judge)
 		}
 		if (excuse != SIM_JUDGED) {
 			judge->unsound_node = excuse;
+			judge->is_gray |=
+				(unsigned)(condition->changed_to == SIM_HOST_SOUND &&
+					   condition->changed.at_ns <= judge->tally.closed_ns &&
+					   !sim_host_doubts_lease(judge, i))
+				<< i;
 		} else if ((uint64_t)node.member == host->node->identity.id && !node.draining &&
 			   !node.evicted && !node.maintenance) {
 			judge->takes_work |= 1U << i;

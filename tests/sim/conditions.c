@@ -179,6 +179,27 @@ static void sight_update(struct sim_conditions *conditions, struct sim_member *h
 	condition->stalled_ns = has_stall ? condition->stalled_ns : 0;
 }
 
+/* Without a leader, a host that is cut off counts as sound. It has renewed no lease all the same.
+ */
+static void change_update(struct sim_conditions *conditions, const struct sim_member *host)
+{
+	struct sim_host_condition *condition = &conditions->hosts[host->number];
+	enum sim_condition is = sim_is_gray(condition->excuse) ? SIM_HOST_SOUND : condition->is;
+
+	if (condition->changed_to == SIM_HOST_SILENT &&
+		(is == SIM_HOST_SILENT || conditions->leader == NULL) &&
+		sim_links_are_cut(conditions, host->number)) {
+		return;
+	}
+	if (is != condition->changed_to) {
+		sim_restart_at(&condition->changed, now_of(conditions), condition->since.excuse);
+	} else if (is != SIM_HOST_SOUND) {
+		sim_restart_merge(&condition->changed, condition->since);
+	}
+	sim_restart_at(&condition->changed, condition->woke_ns, condition->since.excuse);
+	condition->changed_to = is;
+}
+
 static void host_update(
 	struct sim_conditions *conditions, struct sim_member *host, const struct sim_member *leader)
 {
@@ -195,6 +216,7 @@ static void host_update(
 	condition->is = all.is;
 	condition->excuse = all.excuse;
 	condition->since = all.since;
+	change_update(conditions, host);
 }
 
 void sim_conditions_update(struct sim_conditions *conditions)

@@ -34,6 +34,10 @@ struct sim_host_condition {
 	enum sim_condition is; /* these three as in a finding, about all of the host */
 	enum sim_excuse excuse;
 	struct sim_restart since;
+	/* The last change that is more than the beginning or the end of a gray fault, and the
+	 * condition since then. */
+	struct sim_restart changed;
+	enum sim_condition changed_to;
 	struct sim_finding process; /* its member by itself, whatever its links do */
 	struct sim_finding member;  /* as the leader of group 0 sees it */
 	struct sim_finding sight;   /* all of the host, as far as its reports depend on it */
@@ -78,12 +82,22 @@ struct sim_conditions {
 	struct sim_quorum groups[SIM_GROUPS_MAX + 1];
 	struct sim_member *leader; /* these two are those of group 0 */
 	struct sim_restart since;
+	uint64_t elections;   /* counts the new terms of all groups */
+	uint64_t elected_ns;  /* when a group last got a new leader or new voters */
 	uint64_t injected_ns; /* when a fault of the simulator or a command last was in effect */
 	uint64_t marked_ns;
 	uint64_t updated_ns;
 };
 
 void sim_conditions_update(struct sim_conditions *conditions);
+
+/* Returns whether the host only works slowly or in part. Such a gray fault pauses the time of a
+ * recovery, which any other fault of the service's host restarts. */
+static inline bool sim_is_gray(enum sim_excuse excuse)
+{
+	return excuse == SIM_EXCUSE_SLOW_DISK || excuse == SIM_EXCUSE_BAD_LINK ||
+	       excuse == SIM_EXCUSE_REPLICA_LAGS || excuse == SIM_EXCUSE_RECONNECT;
+}
 
 /* Returns since when neither the condition of group 0 nor the host's has changed. */
 static inline struct sim_restart sim_conditions_since(
@@ -104,11 +118,20 @@ enum sim_excuse sim_conditions_excuse(
 /* Returns whether any link is bad. */
 bool sim_links_update(struct sim_conditions *conditions);
 
+/* Returns whether all links of the host have been cut ever since the last update. */
+bool sim_links_are_cut(const struct sim_conditions *conditions, unsigned host);
+
 /* Returns the condition of the host's member, as the member on the host peer sees it. */
 struct sim_finding sim_links_examine(
 	const struct sim_conditions *conditions, unsigned host, unsigned peer);
 
 /* ---- conditions_groups.c ---- */
+
+/* Returns after how long the requests are repeated that were on their way to the last leader. */
+static inline uint64_t sim_repeat_ns(const struct sim_cluster *cluster)
+{
+	return 2 * SIM_MS * cluster->plan->election_ms;
+}
 
 /* Call after the processes and the links. */
 void sim_quorums_update(struct sim_conditions *conditions);

@@ -91,7 +91,6 @@ static struct votes votes_of(
 	return votes;
 }
 
-/* Requests that were on their way to the last leader are repeated after a timeout. */
 static void note_leader(
 	struct sim_conditions *conditions, unsigned group, struct sim_member *leader)
 {
@@ -101,10 +100,12 @@ static void note_leader(
 
 	if (blx__group_term(led) != quorum->term || conf_index != quorum->conf_index) {
 		sim_restart_at(&quorum->since,
-			now_of(conditions) + 2 * SIM_MS * conditions->cluster->plan->election_ms,
+			now_of(conditions) + sim_repeat_ns(conditions->cluster),
 			SIM_EXCUSE_NEW_LEADER);
 		quorum->possible_ns = now_of(conditions);
+		conditions->elected_ns = now_of(conditions);
 	}
+	conditions->elections += blx__group_term(led) != quorum->term;
 	quorum->term = blx__group_term(led);
 	quorum->conf_index = conf_index;
 }

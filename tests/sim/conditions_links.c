@@ -41,6 +41,19 @@ bool sim_links_update(struct sim_conditions *conditions)
 	return has_bad;
 }
 
+bool sim_links_are_cut(const struct sim_conditions *conditions, unsigned host)
+{
+	const struct sim_cluster *cluster = conditions->cluster;
+	bool are = true;
+
+	for (unsigned i = 0; are && i < cluster->count; i++) {
+		are = i == host ||
+		      (cluster->net.links[host][i].cut && cluster->net.links[i][host].cut &&
+			      conditions->links[host][i].mended_ns < conditions->updated_ns);
+	}
+	return are;
+}
+
 static bool has_heard(
 	const struct sim_member *member, const struct sim_member *from, uint64_t since_ns)
 {

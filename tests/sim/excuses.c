@@ -32,7 +32,7 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 
 	[SIM_EXCUSE_NO_QUORUM] = {"no-quorum", T | R | H, TIMES, FAULT, 30,
 		"no leader has a majority of sound voters"},
-	[SIM_EXCUSE_NEW_LEADER] = {"new-leader", T | R | H, FURTHER, FAULT, 30,
+	[SIM_EXCUSE_NEW_LEADER] = {"new-leader", T | H, FURTHER, FAULT, 30,
 		"the leader of a group, its term or its voters are new"},
 	[SIM_EXCUSE_SLOT_MOVES] = {"slot-moves", T | R | H, "operate/shards.md#rules-and-slots",
 		FAULT, 30, "the slot of the service moves to another group"},
