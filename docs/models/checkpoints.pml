@@ -3,7 +3,7 @@
  *
  * A wait for a silent holder goes on under later leaders (lib/cluster/group/checkpoints.h). The holder is a
  * host or a client, and two members take turns to lead. services.pml has what a host does during its
- * lease. "tests/models/check.sh checkpoints 9 4" checks all states, and that each mutant fails.
+ * lease. "tests/models/check.sh checkpoints 11 5" checks all states, and that each mutant fails.
  *
  * The claim: no leader counts a silence that is longer than the time since the arrival of the last
  * renewal that any leader has granted. The fences of the other models are then long enough.
@@ -14,6 +14,7 @@
  *	seen, age       each member's replica of the record, and its leader time since it applied that
  *	own             the leader's count, which includes what it has inherited
  *	stored          the leader takes the record to exist, now or later
+ *	handed          the count that the previous leader has sent (lib/workload/leader/loop/handover.h)
  *
  * A member's leader time may pause at any moment. A deposed leader can neither grant nor commit, so
  * only the latest one is here.
@@ -27,10 +28,13 @@
  *        7  a renewal at the new leader does not end the inherited silence
  *        8  a write of an earlier term is proposed in a later one
  *        9  a renewal is granted as soon as the removal is proposed
+ *        10 a handover counts although another leader was in between
+ *        11 a handover counts after a renewal at the new leader
  * REACH  1  a wait ends although no leader has counted all of it
  *        2  a wait goes on under a member that has restarted
  *        3  a renewal is granted after the record was removed
  *        4  a follower's time counts
+ *        5  a handover counts
  */
 #ifndef MUTANT
 #define MUTANT 0
@@ -51,6 +55,7 @@ byte seen[2] = NONE, age[2];
 bool is_current[2] = true;
 
 byte leader, own, asked = NONE; /* asked: since the arrival of an unanswered renewal */
+byte handed;
 bool is_loaded, is_renewed, stored, writing;
 
 byte led;                /* REACH 1 */
@@ -74,6 +79,7 @@ inline apply(m)
 
 inline elect(m)
 {
+	handed = (MUTANT == 10 && handed > own -> handed : own); /* it may arrive late, or never */
 	leader = m; own = 0; led = 0; asked = NONE;
 	is_loaded = false; is_renewed = false; stored = false; writing = false;
 	has_restarted = false
@@ -103,6 +109,10 @@ active proctype leaders()
 	:: d_step { writing -> writing = false; stored = (stored || MUTANT != 3) } /* a timeout */
 	:: d_step { MUTANT == 8 && stale == EMPTY -> stale = own }
 	:: d_step { MUTANT == 8 && stale != EMPTY && !is_loaded && HAS_SPACE -> propose(stale) }
+	/* ---- the handover ---- */
+	:: d_step { handed > own && (!is_renewed || MUTANT == 11) && REACH != 1 ->
+		assert(REACH != 5);
+		own = handed }
 	/* ---- a decision ---- */
 	:: d_step { own > 0 ->
 		assert(own <= truth);
@@ -131,7 +141,7 @@ active proctype cluster()
 	:: d_step { age[1] = 0; elect(1); has_restarted = (REACH == 2) }
 	/* A backup has any earlier record, which is of another era. */
 	:: d_step { first = EMPTY; second = EMPTY; record = (MUTANT == 6 -> MAX : NONE);
-		apply(0); apply(1); elect(0) }
+		apply(0); apply(1); elect(0); handed = 0 }
 	od
 }
 

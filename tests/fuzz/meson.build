@@ -2,7 +2,7 @@
 # One program with all targets replays the committed inputs in every build. Another one adds
 # libFuzzer, which needs clang and -Dfuzz=true; see scripts/fuzz.
 fuzz_names = ['agentd', 'allow', 'applyfile', 'calendar', 'template',
-  'checkpoint', 'clifile', 'command', 'conn', 'hello', 'json', 'keys', 'ledger', 'manifest', 'package',
+  'checkpoint', 'clifile', 'command', 'conn', 'handover', 'hello', 'json', 'keys', 'ledger', 'manifest', 'package',
   'path', 'record',
   'region', 'request', 'rights', 'rule', 'runner', 'setting', 'shard', 'snapshot', 'sql', 'stamp',
   'text', 'token', 'txnfile', 'value', 'wal', 'wire']

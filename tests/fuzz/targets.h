@@ -13,6 +13,7 @@ extern const struct fuzz_target fuzz_checkpoint; /* the record of the leader's w
 extern const struct fuzz_target fuzz_clifile;    /* input of "kv import", "apply" and "shell" */
 extern const struct fuzz_target fuzz_command;    /* entries of the log, applied to a machine */
 extern const struct fuzz_target fuzz_conn;       /* frames on a connection */
+extern const struct fuzz_target fuzz_handover;   /* what a former leader tells the voters */
 extern const struct fuzz_target fuzz_hello;      /* hello and welcome */
 extern const struct fuzz_target fuzz_json;       /* fields of JSON texts */
 extern const struct fuzz_target fuzz_keys;       /* files with keys */

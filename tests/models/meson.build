@@ -7,7 +7,7 @@ test('model-stay', find_program('check.sh'), args: ['stay', '10', '6'], suite: [
 test('model-fence-time', find_program('check.sh'), args: ['fence_time', '10', '4'], suite: ['model', 'all'], timeout: 300)
 test('model-drbd', find_program('check.sh'), args: ['drbd', '6', '1'], suite: ['model', 'all'], timeout: 120)
 test('model-late', find_program('check.sh'), args: ['late', '10', '4'], suite: ['model', 'all'], timeout: 120)
-test('model-checkpoints', find_program('check.sh'), args: ['checkpoints', '9', '4'], suite: ['model', 'all'], timeout: 120)
+test('model-checkpoints', find_program('check.sh'), args: ['checkpoints', '11', '5'], suite: ['model', 'all'], timeout: 120)
 test('model-boot', find_program('check.sh'), args: ['boot', '8', '3'], suite: ['model', 'all'], timeout: 300)
 test('model-power', find_program('check.sh'), args: ['power', '8', '4'], suite: ['model', 'all'], timeout: 120)
 test('model-leave', find_program('check.sh'), args: ['leave', '9', '3'], suite: ['model', 'all'], timeout: 300)

@@ -8,7 +8,6 @@
 
 #include "cluster/group/version.h"
 #include "cluster/member/impl.h"
-#include "core/base/format.h"
 
 /* Each leader writes one checkpoint, so the third one ends the lease. A renewal may still be in
  * flight when the first one begins. */
@@ -16,6 +15,9 @@
 
 /* A leader that hands over by itself writes no checkpoint, and does not count. */
 #define ROUNDS_MAX 8
+
+/* Of the cluster, for checkpoints. */
+#define VERSION_MIN 4
 
 /* Returns whether one member leads for 11/20 of the time to live. */
 static bool leads_long(struct sim_upkeep *upkeep, const struct sim_tenant *tenant)
@@ -62,8 +64,7 @@ void sim_long_lease_check(struct sim_upkeep *upkeep)
 		struct sim_member *leader = sim_upkeep_await_leader(upkeep);
 
 		/* The version stays low while a member has never started. */
-		if (leader == NULL ||
-			blx__group_version(leader->node->group) < BLX__FORMAT_LEADER_CLOCK ||
+		if (leader == NULL || blx__group_version(leader->node->group) < VERSION_MIN ||
 			rounds++ == ROUNDS_MAX) {
 			return;
 		}

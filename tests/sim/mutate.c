@@ -48,18 +48,19 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"blind-read", "late-abort", "stale-map", "no-freeze", "lost-sessions", "no-resolver",
 	"one-phase", "any-leader", "stream-gap", "old-epoch", "half-deal", "blind-diff",
 	"early-fence", "short-lease", "hasty-pilot", "any-epoch", "no-lapse", "no-doubt", "no-uses",
-	"no-kernel-kill", "late-start", "old-silence", "no-boottime", "no-wait", "dead-home",
-	"home-last", "silent-fork", "no-receipts", "torn-start", "any-clock", "no-checkpoint",
-	"old-checkpoint", "loud-stop", "stale-backup", "short-fold", "early-halt", "hasty-primary",
-	"any-claim", "no-minimum", "no-revert", "alone", "no-waiver", "drop-waiver", "self-waiver",
-	"early-return", "stale-note", "no-condition", "no-restart", "no-move", "hasty-arrival",
-	"no-order", "lasting-address", "no-limit", "no-sweep", "no-renewal", "no-origin",
-	"no-share", "plain-secret", "hasty-version", "no-maintenance", "no-stay", "fenced-lease",
-	"failed-fence", "idle-lease", "heard-host", "any-carrier", "sticky-address", "untold-lag",
-	"no-wake", "no-failover", "reboot-guest", "late-handover", "ageless", "no-common-host",
-	"eager-join", "no-kept-list", "empty-data", "old-data", "no-commit", "no-reset",
-	"sent-data", "hasty-restore", "one-boot", "blind-clone", "no-step-down", "slow-return",
-	"absolute-speed", "hasty-election", "unseen-stall", "loyal-handle"};
+	"no-kernel-kill", "late-start", "clock-handover", "old-silence", "no-boottime", "no-wait",
+	"dead-home", "home-last", "silent-fork", "no-receipts", "torn-start", "any-clock",
+	"no-checkpoint", "old-checkpoint", "loud-stop", "stale-backup", "short-fold", "early-halt",
+	"hasty-primary", "any-claim", "no-minimum", "no-revert", "alone", "no-waiver",
+	"drop-waiver", "self-waiver", "early-return", "stale-note", "no-condition", "no-restart",
+	"no-move", "hasty-arrival", "no-order", "lasting-address", "no-limit", "no-sweep",
+	"no-renewal", "no-origin", "no-share", "plain-secret", "hasty-version", "no-maintenance",
+	"no-stay", "fenced-lease", "failed-fence", "idle-lease", "heard-host", "any-carrier",
+	"sticky-address", "untold-lag", "no-wake", "no-failover", "reboot-guest", "late-handover",
+	"ageless", "no-common-host", "eager-join", "no-kept-list", "empty-data", "old-data",
+	"no-commit", "no-reset", "sent-data", "hasty-restore", "one-boot", "blind-clone",
+	"no-step-down", "slow-return", "absolute-speed", "hasty-election", "unseen-stall",
+	"loyal-handle"};
 
 bool sim_mutations_parse(const char *text)
 {

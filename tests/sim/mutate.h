@@ -72,6 +72,7 @@ enum sim_mutation {
 	SIM_MUTATE_NO_KERNEL_KILL, /* the guard relies on systemd to stop and to kill */
 	SIM_MUTATE_LATE_START,     /* the guard kills, but does not freeze: a late start runs for a
 				      moment */
+	SIM_MUTATE_CLOCK_HANDOVER, /* a leader hands over the value of its clock as a silence */
 	SIM_MUTATE_OLD_SILENCE,    /* a host's renewal leaves the checkpoint of its silence */
 	SIM_MUTATE_NO_BOOTTIME,    /* the guard does not count a suspension */
 	SIM_MUTATE_NO_WAIT,        /* the first start does not wait for the gates */

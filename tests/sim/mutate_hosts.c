@@ -5,6 +5,7 @@
 #include "member.h"
 #include "workload/leader/decide/gates.h"
 #include "workload/leader/decide/hand.h"
+#include "workload/leader/loop/handover.h"
 #include "workload/host/decide/readiness.h"
 #include "workload/host/decide/start_order.h"
 
@@ -74,4 +75,18 @@ bool __wrap_blx__agent_start_may_wait(
 {
 	return sim_mutations.which != SIM_MUTATE_NO_ORDER &&
 	       __real_blx__agent_start_may_wait(wish, status);
+}
+
+__typeof__(blx__handover_encode_silence) __real_blx__handover_encode_silence;
+__typeof__(blx__handover_encode_silence) __wrap_blx__handover_encode_silence;
+
+void __wrap_blx__handover_encode_silence(
+	struct blx__buf *buf, const struct blx__handover_silence *silence)
+{
+	struct blx__handover_silence sent = *silence;
+
+	if (sim_mutations.which == SIM_MUTATE_CLOCK_HANDOVER) {
+		sent.unrenewed_ns = blx__mono_ns(&sim_env_current()->env) - silence->unrenewed_ns;
+	}
+	__real_blx__handover_encode_silence(buf, &sent);
 }

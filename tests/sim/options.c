@@ -79,6 +79,7 @@ static const char usage[] =
 	"                   no-guard short-fence stale-report keep-always no-rules keep-strays\n"
 	"                   keep-departed take-node forget-lease forget-left\n"
 	"                   no-kernel-kill late-start old-silence no-boottime no-wait\n"
+	"                   clock-handover\n"
 	"                   (with --services) forget-rights late-rights (with --rules)\n"
 	"                   early-start early-free any-hash open-gate stale-copy unsent\n"
 	"                   hide-reboot no-wake no-failover reboot-guest late-handover\n"

@@ -105,7 +105,7 @@ static void new_lease(struct sim_tenant *tenant)
 	tenant->quit_ns = world_of(tenant)->now_ns + sim_spread(rng, 100, 6000) * SIM_MS;
 	tenant->asked = true;
 	if (is_long(tenant)) {
-		tenant->ttl_ns += 10 * SIM_S;
+		tenant->ttl_ns += BLX__LEASE_LONG_MS * SIM_MS;
 		tenant->quit_ns = UINT64_MAX;
 	}
 }

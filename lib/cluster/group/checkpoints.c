@@ -160,9 +160,16 @@ void blx__checkpoints_release(struct blx__checkpoints *all, struct blx__checkpoi
 
 static void note_revision(struct blx__group *system, unsigned page, uint64_t revision)
 {
-	if (system->checkpoints.pages[page].revision != revision) {
-		system->checkpoints.pages[page].revision = revision;
-		system->checkpoints.pages[page].applied_ns = blx__leader_time_ns(system);
+	struct blx__checkpoints *all = &system->checkpoints;
+
+	if (all->pages[page].revision != revision) {
+		all->pages[page].revision = revision;
+		all->pages[page].applied_ns = blx__leader_time_ns(system);
+	}
+	/* Only a leader puts these records, and its transaction has nothing else. */
+	if (revision > all->run_last) {
+		all->run_after = revision == all->run_last + 1 ? all->run_after : revision - 1;
+		all->run_last = revision;
 	}
 }
 
@@ -251,6 +258,9 @@ static void load(struct blx__group *system)
 	all->failures = 0;
 	all->paused_ns = 0;
 	all->probe_index = 0;
+	all->needs_measure = false;
+	all->run_after = all->revision; /* an image may have replaced the replica */
+	all->run_last = all->revision;
 	for (unsigned i = 0; i < BLX__CHECKPOINTS_PAGES; i++) {
 		if (all->pages[i].revision != 0 && !load_page(system, i)) {
 			unload(all);
@@ -287,6 +297,15 @@ bool blx__checkpoints_are_loaded(struct blx__group *system)
 uint64_t blx__checkpoints_loads(struct blx__group *system)
 {
 	return blx__checkpoints_are_loaded(system) ? system->checkpoints.loads : 0;
+}
+
+uint64_t blx__checkpoints_revision_before(struct blx__group *system)
+{
+	const struct blx__checkpoints *all = &system->checkpoints;
+
+	blx__checkpoints_follow(system);
+	return is_current(system) && all->revision == all->run_last ? all->run_after
+								    : all->revision;
 }
 
 /* ---- waits ----------------------------------------------------------------------- */

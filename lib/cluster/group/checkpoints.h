@@ -69,6 +69,9 @@ struct blx__checkpoints_page {
 struct blx__checkpoints {
 	struct blx__checkpoints_page pages[BLX__CHECKPOINTS_PAGES];
 	uint64_t revision; /* of the replica, when the pages were last compared with it */
+	/* The revisions after the first, and up to the second, have changed only these records. */
+	uint64_t run_after;
+	uint64_t run_last;
 	struct blx__table entries;
 	uint64_t term; /* in which the entries were read, like the next; 0: none */
 	uint64_t era;
@@ -79,6 +82,11 @@ struct blx__checkpoints {
 	uint64_t paused_ns;   /* only urgent writes begin before this time */
 	uint64_t probe_index; /* the end of the log at probe_ns */
 	uint64_t probe_ns;
+	/* By the monotonic clock: when the last write began, and when the last one ended. */
+	uint64_t began_ns;
+	uint64_t ended_ns;
+	uint64_t took_ns;   /* of the last write that has ended */
+	bool needs_measure; /* that was too long ago */
 };
 
 void blx__checkpoints_init(struct blx__checkpoints *all);
@@ -90,11 +98,20 @@ void blx__checkpoints_tick(struct blx__group *system);
 /* Returns a number for this cluster and epoch. */
 uint64_t blx__checkpoints_era(const struct blx__group *system);
 
+/* Returns the revision of the replica, without the writes of checkpoints at its end. A host need
+ * not wait for its disk to store those. */
+uint64_t blx__checkpoints_revision_before(struct blx__group *system);
+
 /* Returns a number that changes whenever this leader has read the records. 0: it has not. */
 uint64_t blx__checkpoints_loads(struct blx__group *system);
 
 struct blx__checkpoint blx__checkpoints_get(
 	struct blx__group *system, enum blx__checkpoint_kind kind, const char *key);
+
+/* A checkpoint of a silence makes the next renewal wait for a commit. Returns whether commits are
+ * quick compared with the time for which the holder can still use its lease. Without a recent
+ * write, the answer is false, and a write that bars nothing follows soon. */
+bool blx__checkpoints_are_cheap(struct blx__group *system, uint64_t left_ns);
 
 /* Records a wait, or changes it. Is idempotent. The write follows soon. */
 void blx__checkpoints_record(struct blx__group *system, enum blx__checkpoint_kind kind,

@@ -26,6 +26,11 @@
 /* The pause after failed writes doubles this often. */
 #define DOUBLINGS_MAX 9
 
+/* A checkpoint is cheap if the holder has time for this many commits. */
+#define CHEAP_COMMITS 16
+/* For how long the duration of a write counts. The leader's passes are up to a second apart. */
+#define MEASURE_NS (2 * (uint64_t)BLX__NS_PER_S)
+
 static struct blx__checkpoints_entry *entry_at(struct blx__list *link)
 {
 	return blx__container_of(link, struct blx__checkpoints_entry, of_page);
@@ -86,6 +91,9 @@ static void settle(struct blx__group *system, int code)
 		}
 	}
 	all->is_writing = false;
+	all->ended_ns = blx__group_now_ns(system);
+	all->took_ns = all->ended_ns - all->began_ns;
+	all->needs_measure = false;
 	all->failures = code == 0 ? 0 : all->failures + (all->failures < DOUBLINGS_MAX);
 	pause_for(system, blx__group_timeout_ns(system) / 2 << all->failures);
 }
@@ -186,6 +194,7 @@ static void write_pages(struct blx__group *system,
 		}
 	}
 	if (all->is_writing) {
+		all->began_ns = blx__group_now_ns(system);
 		pause_for(system, bytes * BYTE_NS);
 		rv = rv != 0 ? rv : blx__own_write(system, &txn, &opts);
 	}
@@ -215,12 +224,30 @@ bool blx__checkpoints_clear(
 	return false;
 }
 
+bool blx__checkpoints_are_cheap(struct blx__group *system, uint64_t left_ns)
+{
+	struct blx__checkpoints *all = &system->checkpoints;
+	uint64_t now_ns = blx__group_now_ns(system);
+	uint64_t took_max_ns = left_ns / CHEAP_COMMITS;
+
+	if (all->ended_ns == 0 || now_ns - all->ended_ns > MEASURE_NS) {
+		all->needs_measure = true;
+		return false;
+	}
+	return all->took_ns <= took_max_ns &&
+	       (!all->is_writing || now_ns - all->began_ns <= took_max_ns);
+}
+
 static bool is_due(struct blx__group *system, const struct blx__checkpoints_page *page)
 {
 	uint64_t least_ns;
 	uint64_t pause_ns;
 	uint64_t now_ns;
 
+	if (system->checkpoints.needs_measure &&
+		page == &system->checkpoints.pages[BLX__CHECKPOINT_MEMBER]) {
+		return true;
+	}
 	if (page->is_dirty || page->revision == 0 || page->applied_ns >= page->pending_ns) {
 		return page->is_dirty && (page->revision != 0 || !blx__list_empty(&page->entries));
 	}

@@ -16,6 +16,7 @@
 struct blx__drain_calls;
 struct blx__module;
 struct blx__node;
+struct blx__reader;
 struct json_t;
 
 /* An operation that member/dispatch.c leaves to the modules. */
@@ -38,6 +39,8 @@ struct blx__module_ops {
 	void (*tick)(struct blx__module *module);
 	/* After entries were applied, or the leader has changed. */
 	void (*poll)(struct blx__module *module);
+	/* A BLX__KIND_HANDOVER frame of another member. */
+	void (*inherit)(struct blx__module *module, uint64_t from, struct blx__reader *reader);
 	void (*status)(struct blx__module *module, struct json_t *root);
 	void (*metrics)(struct blx__module *module, struct blx__metrics *out);
 	/* On the leader of a demoted cluster: whether no host runs an exclusive workload. */

@@ -64,6 +64,13 @@ static void on_peer_frame(uint64_t id, const struct blx__frame *frame, void *dat
 		blx__link_faults_on_frame(&node->links.faults, &view, id, &reader);
 		break;
 	}
+	case BLX__KIND_HANDOVER:
+		blx__modules_foreach (module, node) {
+			if (module->ops->inherit != NULL) {
+				module->ops->inherit(module, id, &reader);
+			}
+		}
+		break;
 	case BLX__KIND_BEAT:
 		blx__beat_hear(&node->shards, id, &reader);
 		blx__planner_poll(&node->shards);

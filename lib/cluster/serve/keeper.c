@@ -11,7 +11,6 @@
 #include "cluster/group/io/disk.h"
 #include "cluster/group/leader_time.h"
 #include "cluster/group/own_write.h"
-#include "cluster/serve/checkpoints_v6.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -36,7 +35,8 @@ void blx__keeper_init(
 		.watches = watches,
 		.leases = {.hash_key = blx__group_env(group)->hash_key,
 			.forget = on_forget,
-			.data = keeper}};
+			.data = keeper},
+		.checkpoints_v6 = {.group = group, .leases = &keeper->leases}};
 	blx__post_init(&keeper->post, on_ended_all, keeper);
 }
 
@@ -98,6 +98,8 @@ static void resume(struct blx__keeper *keeper)
 	}
 }
 
+/* The holder of a short lease may be late only because of a slow disk, and would lose the lease
+ * while it waits for that disk again. */
 static void record_overdue(struct blx__keeper *keeper)
 {
 	struct blx__lease_wait wait;
@@ -106,6 +108,12 @@ static void record_overdue(struct blx__keeper *keeper)
 	for (unsigned i = 0; i < RECORDS_MAX && keeper->loads != 0 &&
 			     blx__leases_overdue(&keeper->leases, &wait);
 		i++) {
+		if (!wait.is_long && !blx__checkpoints_are_cheap(
+					     keeper->group, wait.length_ns - wait.spent_ns)) {
+			blx__leases_postpone(
+				&keeper->leases, wait.id, blx__group_timeout_ns(keeper->group) / 4);
+			continue;
+		}
 		blx__checkpoints_record(keeper->group, BLX__CHECKPOINT_LEASE,
 			key_of(wait.id, wait.revision, key),
 			(struct blx__checkpoint){.since_ns = keeper->ticked_ns - wait.spent_ns,
@@ -118,7 +126,7 @@ static bool clear(struct blx__keeper *keeper, uint64_t id)
 {
 	char key[KEY_SIZE];
 
-	return blx__checkpoints_v6_clear(keeper, id) &&
+	return blx__checkpoints_v6_clear(&keeper->checkpoints_v6, id) &&
 	       (blx__checkpoints_are_none(keeper->group) ||
 		       blx__checkpoints_clear(keeper->group, BLX__CHECKPOINT_LEASE,
 			       key_of(id, blx__leases_revision(&keeper->leases, id), key)));
@@ -138,6 +146,7 @@ static int begin(struct blx__keeper *keeper)
 			&keeper->leases, blx__image_tree(image), blx__image_meta(image)->revision);
 		blx__image_unref(image);
 	}
+	blx__checkpoints_v6_on_reload(&keeper->checkpoints_v6);
 	return rv;
 }
 
@@ -262,6 +271,7 @@ static void end_some(struct blx__keeper *keeper,
 		end_one(keeper, &due[i]);
 	}
 	record_overdue(keeper);
+	blx__checkpoints_v6_tick(&keeper->checkpoints_v6);
 	(void)blx__env_does(blx__group_env(keeper->group), before);
 }
 

@@ -18,6 +18,7 @@
 #ifndef BLX_SERVE_KEEPER_H
 #define BLX_SERVE_KEEPER_H
 
+#include "cluster/serve/checkpoints_v6.h"
 #include "cluster/serve/watches.h"
 #include "store/request/request.h"
 #include "store/watch/leases.h"
@@ -33,6 +34,7 @@ struct blx__keeper {
 	struct blx__group *group;     /* borrowed */
 	struct blx__watches *watches; /* borrowed; own the history that the keeper follows */
 	struct blx__leases leases;
+	struct blx__checkpoints_v6 checkpoints_v6;
 	uint64_t term;         /* the term in which this member counts time; 0: it does not count */
 	uint64_t ticked_ns;    /* the leader time that the leases have reached */
 	uint64_t loads;        /* of the checkpoints, when the leases were resumed; 0: not yet */

@@ -46,7 +46,7 @@ enum blx__kind {
 	BLX__KIND_DIGEST = 33,     /* frame id: a group; a step of group/compare.h */
 	BLX__KIND_RECEIPT = 34,    /* frame id: a group; an entry that the receiver had */
 	BLX__KIND_DIVERGED = 35,   /* empty: the sender stops, group/divergence.h */
-	BLX__KIND_HANDOVER = 36,   /* of releases 0.3 and 0.4; it is ignored */
+	BLX__KIND_HANDOVER = 36,   /* the silences of hosts, for the next leader */
 	BLX__KIND_KNOWN = 37,      /* pairs of u64 id, u64 instance: net/peers_known.c */
 	BLX__KIND_LINKS = 38,      /* u64 ids to which the sender has no link: member/links.h */
 	BLX__KIND_DISK_SPEED = 39, /* of the sender's disk: group/io/disk_speed.h */

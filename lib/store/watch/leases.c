@@ -117,6 +117,13 @@ static void overdue_in(struct blx__leases *leases, struct lease *lease, uint64_t
 	}
 }
 
+static uint64_t first_delay_ns(const struct lease *lease)
+{
+	uint64_t max_ns = (uint64_t)BLX__LEASE_OVERDUE_MAX_MS * BLX__NS_PER_MS;
+
+	return lease->usual_ns < max_ns ? lease->usual_ns : max_ns;
+}
+
 /* Returns when the lease is overdue after the renewal that arrives now. */
 static uint64_t next_delay_ns(const struct blx__leases *leases, const struct lease *lease)
 {
@@ -161,7 +168,6 @@ static int take_in(struct blx__leases *leases, const struct blx__item *item, uin
 {
 	struct lease *lease = find(leases, id);
 	uint64_t delay_ns = lease != NULL ? next_delay_ns(leases, lease) : 0;
-	uint64_t first_max_ns = (uint64_t)BLX__LEASE_OVERDUE_MAX_MS * BLX__NS_PER_MS;
 	struct blx__lease_checkpoint checkpoint;
 	uint64_t old_period_ns = lease != NULL ? lease->period_ns : 0;
 	uint64_t ttl_ms;
@@ -188,8 +194,9 @@ static int take_in(struct blx__leases *leases, const struct blx__item *item, uin
 		checkpoint.spent_ms = 0;
 	}
 	run(leases, lease, checkpoint.spent_ms * BLX__NS_PER_MS);
-	if (lease->period_ns != old_period_ns) { /* otherwise the write serves as a renewal */
-		delay_ns = lease->usual_ns < first_max_ns ? lease->usual_ns : first_max_ns;
+	/* Any other write serves as a renewal. */
+	if (lease->period_ns != old_period_ns || lease->has_checkpoint) {
+		delay_ns = first_delay_ns(lease);
 	}
 	overdue_in(leases, lease, delay_ns);
 	return 0;
@@ -371,11 +378,24 @@ bool blx__leases_overdue(struct blx__leases *leases, struct blx__lease_wait *ret
 			*ret_wait = (struct blx__lease_wait){.id = lease->id,
 				.revision = lease->revision,
 				.spent_ns = spent_ns_of(leases, lease),
-				.length_ns = lease->period_ns};
+				.length_ns = lease->period_ns,
+				.is_long = lease->usual_ns / 2 * 5 >
+					   (uint64_t)BLX__LEASE_LONG_MS * BLX__NS_PER_MS};
 			return true;
 		}
 	}
 	return false;
+}
+
+/* Without memory, the lease only lives longer. */
+void blx__leases_postpone(struct blx__leases *leases, uint64_t id, uint64_t delay_ns)
+{
+	struct lease *lease = find(leases, id);
+
+	PRE(lease != NULL && lease->is_overdue && delay_ns > 0);
+
+	lease->is_overdue = false;
+	(void)blx__heap_insert(&leases->overdue, &lease->overdue, leases->clock_ns + delay_ns);
 }
 
 void blx__leases_hasten(struct blx__leases *leases, uint64_t term_ns)
@@ -418,7 +438,24 @@ uint64_t blx__leases_revision(const struct blx__leases *leases, uint64_t id)
 	return lease != NULL ? lease->revision : 0;
 }
 
-/* ---- checkpoints of older leaders ------------------------------------------------ */
+/* ---- checkpoints in the records -------------------------------------------------- */
+
+bool blx__leases_checkpoint_due(struct blx__leases *leases, struct blx__lease_wait *ret_wait)
+{
+	struct blx__lease_wait wait;
+
+	while (blx__leases_overdue(leases, &wait)) {
+		struct lease *lease = find(leases, wait.id);
+
+		blx__leases_postpone(leases, wait.id, first_delay_ns(lease));
+		if (wait.is_long && !lease->is_writing) {
+			lease->is_writing = true;
+			*ret_wait = wait;
+			return true;
+		}
+	}
+	return false;
+}
 
 bool blx__leases_checkpoint_stale(struct blx__leases *leases, uint64_t id)
 {

@@ -28,6 +28,9 @@
  * more. A lease that was never renewed is overdue after this time at the latest. */
 #define BLX__LEASE_OVERDUE_MAX_MS 300000
 
+/* A lease is long if its time to live exceeds this. */
+#define BLX__LEASE_LONG_MS 10000
+
 /* Tells that a lease which was returned as overdue, or resumed, is renewed, rewritten or gone. */
 typedef void (*blx__lease_forget_cb)(uint64_t id, uint64_t revision, void *data);
 
@@ -60,6 +63,7 @@ struct blx__lease_wait {
 	uint64_t revision; /* of its value */
 	uint64_t spent_ns;
 	uint64_t length_ns;
+	bool is_long;
 };
 
 void blx__leases_finish(struct blx__leases *leases); /* a zeroed struct is empty */
@@ -96,6 +100,9 @@ void blx__leases_again(struct blx__leases *leases, uint64_t id);
 /* Returns true once for each lease that has become overdue. */
 bool blx__leases_overdue(struct blx__leases *leases, struct blx__lease_wait *ret_wait);
 
+/* Lets blx__leases_overdue() return the lease again after that time, which is above 0. */
+void blx__leases_postpone(struct blx__leases *leases, uint64_t id, uint64_t delay_ns);
+
 /* Makes each lease overdue after patience_ns that is older than blx__leases_begin(), has not been
  * renewed since, and would otherwise take more than term_ns. */
 void blx__leases_hasten(struct blx__leases *leases, uint64_t term_ns);
@@ -107,7 +114,12 @@ bool blx__leases_resume(struct blx__leases *leases, struct blx__lease_wait *wait
 /* Returns the revision of the lease's value. 0: there is no such lease. */
 uint64_t blx__leases_revision(const struct blx__leases *leases, uint64_t id);
 
-/* ---- for the checkpoints that older leaders have written into a lease's record ---- */
+/* ---- for the checkpoints in a lease's record, of cluster/serve/checkpoints_v6.h ---- */
+
+/* In place of blx__leases_overdue(). Returns true for a long lease when it becomes overdue, and
+ * again after each 2/5 of its time to live, or BLX__LEASE_OVERDUE_MAX_MS. Call
+ * blx__leases_written() after the write. */
+bool blx__leases_checkpoint_due(struct blx__leases *leases, struct blx__lease_wait *ret_wait);
 
 /* Returns true if the lease has one, and no removal is in flight. Call blx__leases_written() after
  * the removal. */

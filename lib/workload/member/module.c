@@ -114,9 +114,19 @@ static void migration_poll(struct blx__module *module)
 	if (migration->overseer.is_registering) {
 		blx__overseer_register(&migration->overseer);
 	}
+	if (migration->overseer.long_waits.leadership.term != 0 &&
+		blx__group_info(migration->overseer.group)->leader !=
+			blx__group_own_id(migration->overseer.group)) {
+		blx__long_waits_hand_over(&migration->overseer.long_waits);
+	}
 	if (migration->steward.leader_due) {
 		blx__overseer_poll(&migration->overseer);
 	}
+}
+
+static void migration_inherit(struct blx__module *module, uint64_t from, struct blx__reader *reader)
+{
+	blx__long_waits_inherit(&migration_of(module)->overseer.long_waits, from, reader);
 }
 
 /* Every client reads the status, so it stays small. */
@@ -238,6 +248,7 @@ static const struct blx__module_ops module_ops = {
 	.drain_calls = &drain_calls,
 	.tick = migration_tick,
 	.poll = migration_poll,
+	.inherit = migration_inherit,
 	.status = migration_status,
 	.metrics = migration_metrics,
 	.is_halted = migration_is_halted,

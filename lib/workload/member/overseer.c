@@ -5,7 +5,6 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
-#include "cluster/group/checkpoints.h"
 #include "cluster/group/group.h"
 #include "cluster/group/leader_time.h"
 #include "cluster/group/silences.h"
@@ -99,16 +98,7 @@ static int64_t op_waiting_boot(const char *name, void *data)
 
 static struct blx__recorded_silence op_recorded(const char *name, void *data)
 {
-	struct blx__group *group = ((struct blx__overseer *)data)->group;
-	struct blx__recorded_silence silence = {.unrenewed_ns = 0};
-
-	if (!blx__checkpoints_are_none(group)) {
-		silence.unrenewed_ns =
-			blx__checkpoints_get(group, BLX__CHECKPOINT_HOST, name).since_ns;
-		silence.unheard_ns =
-			blx__silence_of(group, blx__group_member_id(group, name)).inherited_ns;
-	}
-	return silence;
+	return blx__long_waits_silence(&((struct blx__overseer *)data)->long_waits, name);
 }
 
 static void op_resume_waits(void *data)
@@ -485,8 +475,8 @@ void blx__overseer_init(struct blx__overseer *overseer, struct blx__group *group
 {
 	*overseer = (struct blx__overseer){.group = group, .hosts = hosts, .steward = steward};
 	blx__reconcile_init(&overseer->reconcile, &ops, overseer);
-	overseer->long_waits =
-		(struct blx__long_waits){.group = group, .reconcile = &overseer->reconcile};
+	overseer->long_waits = (struct blx__long_waits){
+		.group = group, .hosts = hosts, .reconcile = &overseer->reconcile};
 	blx__timer_init(&overseer->deferred, on_deferred, overseer);
 }
 
@@ -509,6 +499,7 @@ void blx__overseer_finish(struct blx__overseer *overseer)
 {
 	PRE(overseer->reconcile.under_way == 0 && !overseer->writing);
 
+	blx__long_waits_finish(&overseer->long_waits);
 	blx__reconcile_finish(&overseer->reconcile);
 	blx__free(overseer->host);
 }
@@ -529,11 +520,13 @@ static void reconcile(struct blx__overseer *overseer)
 	struct blx__group *group = overseer->group;
 	bool leads = blx__group_is_leader(group) && blx__group_has_contact(group) &&
 		     blx__machine_is_primary(blx__group_machine(group));
-	/* After a promotion all waits begin again. */
-	uint64_t term = blx__group_term(group) +
-			blx__machine_region(blx__group_machine(group))->claim.epoch;
+	struct blx__leadership now = {.term = blx__group_term(group),
+		.epoch = blx__machine_region(blx__group_machine(group))->claim.epoch};
+	uint64_t term = now.term + now.epoch; /* after a promotion all waits begin again */
 	const char *before = blx__env_does(blx__group_env(group), "placement");
 
+	blx__long_waits_hand_over(&overseer->long_waits);
+	overseer->long_waits.leadership = leads ? now : (struct blx__leadership){.term = 0};
 	if (blx__steward_leader_take(overseer->steward) || overseer->hosts->has_news) {
 		overseer->hosts->has_news = false;
 		blx__reconcile_stir(&overseer->reconcile);

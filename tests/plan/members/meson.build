@@ -6,7 +6,8 @@ plan_members = executable('plan-members', files('host.c', 'plant.c', 'story.c', 
     ['-Wl,--wrap=blx__service_add,--wrap=blx__suspended_ns,--wrap=blx__io_on_frame',
       '-Wl,--wrap=blx__checkpoints_tick,--wrap=blx__checkpoints_end,--wrap=blx__checkpoints_clear',
       '-Wl,--wrap=blx__checkpoints_decode_era,--wrap=blx__leader_time_tick,--wrap=blx__leases_hasten',
-      '-Wl,--wrap=blx__long_waits_resume', '-Wl,--wrap=blx__format'])
+      '-Wl,--wrap=blx__long_waits_resume,--wrap=blx__long_waits_hand_over',
+      '-Wl,--wrap=blx__checkpoints_v6_tick,--wrap=blx__checkpoints_are_cheap', '-Wl,--wrap=blx__format'])
 foreach name : ['clone', 'clone-in-shutdown', 'clone-of-shutdown', 'clone-sharded', 'clone-version-5',
     'crash-reboot', 'eviction-ends', 'hidden-boot-id', 'lagging-host', 'lagging-leader', 'reboot', 'reboot-of-all', 'rise-to-boots',
     'shorter-lease-lapse', 'shorter-lease-restart', 'shutdown-after-start', 'stop-of-member',
@@ -20,6 +21,7 @@ endforeach
 # The leader's waits. Each story must fail with each of its planted faults (plant.c).
 foreach name, faults : {
     'elections': ['no-checkpoint'],
+    'handover': ['no-handover'],
     'idle': ['endless'],
     'lease': ['no-checkpoint', 'no-haste'],
     'long-lease': ['leader-only'],
@@ -31,7 +33,10 @@ foreach name, faults : {
     'renewed-lease': ['old-checkpoint'],
     'restarts': ['no-refresh'],
     'rollout': ['no-resume'],
-    'version-6': []}
+    'slow-host': ['any-cost'],
+    'slow-lease': ['any-cost'],
+    'version-6': ['no-handover'],
+    'version-6-lease': ['no-v6']}
   story = files('waits-' + name + '.story')
   test('plan-members-waits-' + name, plan_members, args: story, suite: 'unit')
   foreach fault : faults

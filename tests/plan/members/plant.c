@@ -2,6 +2,7 @@
 #include "plant.h"
 
 #include "cluster/group/impl.h"
+#include "cluster/serve/checkpoints_v6.h"
 #include "store/record/cluster/checkpoint_record.h"
 #include "store/watch/leases.h"
 #include "workload/leader/loop/long_waits.h"
@@ -19,13 +20,17 @@ static enum {
 	LEADER_ONLY,    /* and not on a follower */
 	NO_HASTE,       /* short terms make no lease overdue */
 	NO_RESUME,      /* the table of waits ignores its checkpoints */
+	NO_HANDOVER,    /* a leader that steps down tells nobody of the silences */
+	NO_V6,          /* below cluster version 7, no lease gets a checkpoint */
+	ANY_COST,       /* a checkpoint is written however slow the disks are */
 	FAULTS
 } planted;
 
 bool plant(const char *name)
 {
 	static const char *const names[FAULTS] = {"", "no-checkpoint", "old-checkpoint", "old-era",
-		"no-refresh", "endless", "no-pause", "leader-only", "no-haste", "no-resume"};
+		"no-refresh", "endless", "no-pause", "leader-only", "no-haste", "no-resume",
+		"no-handover", "no-v6", "any-cost"};
 
 	for (unsigned i = 1; i < FAULTS; i++) {
 		planted = strcmp(names[i], name) == 0 ? i : planted;
@@ -51,6 +56,12 @@ void __real_blx__leases_hasten(struct blx__leases *leases, uint64_t term_ns);
 void __wrap_blx__leases_hasten(struct blx__leases *leases, uint64_t term_ns);
 void __real_blx__long_waits_resume(struct blx__long_waits *long_waits);
 void __wrap_blx__long_waits_resume(struct blx__long_waits *long_waits);
+void __real_blx__long_waits_hand_over(struct blx__long_waits *long_waits);
+void __wrap_blx__long_waits_hand_over(struct blx__long_waits *long_waits);
+void __real_blx__checkpoints_v6_tick(struct blx__checkpoints_v6 *checkpoints);
+void __wrap_blx__checkpoints_v6_tick(struct blx__checkpoints_v6 *checkpoints);
+bool __real_blx__checkpoints_are_cheap(struct blx__group *system, uint64_t left_ns);
+bool __wrap_blx__checkpoints_are_cheap(struct blx__group *system, uint64_t left_ns);
 
 void __wrap_blx__checkpoints_tick(struct blx__group *system)
 {
@@ -110,4 +121,23 @@ void __wrap_blx__long_waits_resume(struct blx__long_waits *long_waits)
 	} else {
 		__real_blx__long_waits_resume(long_waits);
 	}
+}
+
+void __wrap_blx__long_waits_hand_over(struct blx__long_waits *long_waits)
+{
+	if (planted != NO_HANDOVER) {
+		__real_blx__long_waits_hand_over(long_waits);
+	}
+}
+
+void __wrap_blx__checkpoints_v6_tick(struct blx__checkpoints_v6 *checkpoints)
+{
+	if (planted != NO_V6) {
+		__real_blx__checkpoints_v6_tick(checkpoints);
+	}
+}
+
+bool __wrap_blx__checkpoints_are_cheap(struct blx__group *system, uint64_t left_ns)
+{
+	return planted == ANY_COST || __real_blx__checkpoints_are_cheap(system, left_ns);
 }

@@ -115,6 +115,16 @@ static void deploy(char **args)
 	must(blx_deployment_define(waits.client, "app", args[0], 0, NULL, NULL, &waits.error));
 }
 
+static void slow_disks(char **args)
+{
+	uint64_t sync_ns = strtoull(args[0], NULL, 10) * SIM_MS;
+
+	for (unsigned i = 0; i < HOSTS; i++) {
+		hosts[i].member->env.queues[BLX__QUEUE_DISK].pace =
+			(struct sim_pace){sync_ns, sync_ns};
+	}
+}
+
 static void note_revision(char **args)
 {
 	waits.revision = blx__machine_revision(blx__group_machine(group_of(0)));
@@ -135,6 +145,7 @@ static const struct script_command phrases[] = {
 	{"when the client renews its lease", renew},
 	{"when an operator deploys *", deploy}, /* a definition, in JSON */
 	{"when the cluster is demoted and promoted", promote},
+	{"when each sync takes * ms", slow_disks},
 	{"when the revision is noted", note_revision},
 };
 

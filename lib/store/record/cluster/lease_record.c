@@ -100,12 +100,17 @@ int blx__lease_ttl(const void *value, size_t len, uint64_t *ret_ttl_ms)
 	return blx__lease_decode(value, len, ret_ttl_ms, &checkpoint);
 }
 
-char *blx__lease_without_checkpoint(const void *value, size_t len)
+char *blx__lease_with_checkpoint(
+	const void *value, size_t len, const struct blx__lease_checkpoint *checkpoint)
 {
 	bool nomem;
 	json_t *root = blx__json_parse(value, len, 0, &nomem);
-	char *text = json_object_del(root, "checkpoint") == 0 ? blx__json_text(root, JSON_COMPACT)
-							      : NULL;
+	int rv = checkpoint->spent_ms == 0
+			 ? json_object_del(root, "checkpoint")
+			 : json_object_set_new(root, "checkpoint",
+				   json_pack("[I, I]", (json_int_t)checkpoint->era,
+					   (json_int_t)checkpoint->spent_ms));
+	char *text = rv == 0 ? blx__json_text(root, JSON_COMPACT) : NULL;
 
 	json_decref(root);
 	if (text != NULL && strlen(text) > BLX_LEASE_RECORD_MAX) {

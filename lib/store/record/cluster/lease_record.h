@@ -46,9 +46,10 @@ struct blx__lease_checkpoint {
 int blx__lease_decode(const void *value, size_t len, uint64_t *ret_ttl_ms,
 	struct blx__lease_checkpoint *ret_checkpoint);
 
-/* Returns the record without its checkpoint. Free it with blx__free(). NULL: it has none, there is
- * no memory, or the record would be too long. */
-char *blx__lease_without_checkpoint(const void *value, size_t len);
+/* Returns the record with this checkpoint. Free it with blx__free(). NULL: out of memory, or the
+ * record would be too long. */
+char *blx__lease_with_checkpoint(
+	const void *value, size_t len, const struct blx__lease_checkpoint *checkpoint);
 
 /* Refuses puts below /:leases that are not valid leases: BLX_EINVAL, with the path. */
 blx__put_check blx__lease_put_check;

@@ -434,7 +434,7 @@ void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
 void blx__hosts_answer(struct blx__hosts *hosts, struct blx__request *request)
 {
 	struct blx__response response = {
-		.revision = blx__machine_revision(blx__group_machine(hosts->group))};
+		.revision = blx__checkpoints_revision_before(hosts->group)};
 	struct standing standing = {.is_known = false};
 	struct body body;
 

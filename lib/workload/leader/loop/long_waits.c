@@ -3,9 +3,13 @@
 
 #include "cluster/group/checkpoints.h"
 #include "cluster/group/group.h"
+#include "cluster/group/leader_time.h"
 #include "cluster/group/silences.h"
+#include "core/base/assert.h"
+#include "core/base/mem.h"
 #include "store/record/cluster/checkpoint_record.h"
-#include "workload/leader/loop/reconcile.h"
+#include "store/request/protocol.h"
+#include "workload/leader/loop/hosts.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -43,26 +47,56 @@ static void record_silence(struct blx__long_waits *long_waits, const struct blx_
 {
 	struct blx__reconcile *reconcile = long_waits->reconcile;
 	const char *name = node != NULL ? node->name : BLX__RECONCILE_FORMER_HOSTS;
+	struct blx__checkpoint span =
+		blx__checkpoints_get(long_waits->group, BLX__CHECKPOINT_HOST, name);
 
-	if (blx__checkpoints_get(long_waits->group, BLX__CHECKPOINT_HOST, name).length_ns == 0) {
-		blx__checkpoints_record(long_waits->group, BLX__CHECKPOINT_HOST, name,
-			(struct blx__checkpoint){
-				.since_ns = blx__reconcile_unrenewed_since(reconcile, name),
-				.length_ns = (uint64_t)length_ns_of(&reconcile->scene, node)});
+	if (span.length_ns != 0) {
+		return;
 	}
+	/* What a handover adds to an inherited checkpoint is not worth a write. */
+	if (span.since_ns == 0) {
+		span.since_ns = blx__reconcile_unrenewed_since(reconcile, name);
+	}
+	span.length_ns = (uint64_t)length_ns_of(&reconcile->scene, node);
+	blx__checkpoints_record(long_waits->group, BLX__CHECKPOINT_HOST, name, span);
+}
+
+/* A change of its record restarts the wait for a host's first renewal, which matters only while
+ * the node is healthy. */
+static bool has_expired(struct blx__reconcile *reconcile, const struct blx__scene_node *node)
+{
+	int64_t silent_ns =
+		node->facts.health == BLX_HEALTH_HEALTHY
+			? blx__reconcile_awaited_ns(reconcile, node)
+			: reconcile->waits.now_ns -
+				  (int64_t)blx__reconcile_unrenewed_since(reconcile, node->name);
+
+	return silent_ns >= node->lease_ms * BLX__NS_PER_MS;
 }
 
 /* The next renewal needs a write. So the host must have missed a renewal, or its member be silent.
- */
+ * While its services still run, that write must be quick too. */
 static bool is_overdue(struct blx__long_waits *long_waits, const struct blx__scene_node *node)
 {
+	struct blx__group *group = long_waits->group;
 	int64_t awaited_ns = blx__reconcile_awaited_ns(long_waits->reconcile, node);
 	int64_t patience_ns = patience_ns_of(long_waits);
+	int64_t lease_ns = node->lease_ms * BLX__NS_PER_MS;
+	bool is_late = awaited_ns >= lease_ns / 2 ||
+		       (awaited_ns >= patience_ns &&
+			       blx__silence_ns(group, (uint64_t)node->facts.member) >=
+				       (uint64_t)patience_ns);
 
-	return awaited_ns >= node->lease_ms * BLX__NS_PER_MS / 2 ||
-	       (awaited_ns >= patience_ns &&
-		       blx__silence_ns(long_waits->group, (uint64_t)node->facts.member) >=
-			       (uint64_t)patience_ns);
+	if (!is_late && node->facts.health == BLX_HEALTH_HEALTHY) {
+		return false;
+	}
+	/* A checkpoint that exists costs nothing more, and needs its length. */
+	if (has_expired(long_waits->reconcile, node) ||
+		blx__checkpoints_get(group, BLX__CHECKPOINT_HOST, node->name).since_ns != 0) {
+		return true;
+	}
+	INVARIANT(awaited_ns < lease_ns);
+	return is_late && blx__checkpoints_are_cheap(group, (uint64_t)(lease_ns - awaited_ns));
 }
 
 static bool is_awaited(const char *name, struct blx__checkpoint *checkpoint, void *data)
@@ -90,6 +124,106 @@ static void record_hosts(struct blx__long_waits *long_waits)
 			record_silence(long_waits, node);
 		}
 	}
+}
+
+/* ---- the handover ---------------------------------------------------------------- */
+
+void blx__long_waits_finish(struct blx__long_waits *long_waits)
+{
+	blx__free(long_waits->handover);
+	long_waits->handover = NULL;
+}
+
+struct blx__recorded_silence blx__long_waits_silence(
+	const struct blx__long_waits *long_waits, const char *name)
+{
+	const struct blx__handover_silence *handed =
+		blx__handover_find(long_waits->handover, long_waits->leadership, name);
+	struct blx__recorded_silence silence = {.unrenewed_ns = 0};
+	struct blx__group *group = long_waits->group;
+
+	if (!blx__checkpoints_are_none(group)) {
+		silence.unrenewed_ns =
+			blx__checkpoints_get(group, BLX__CHECKPOINT_HOST, name).since_ns;
+		silence.unheard_ns =
+			blx__silence_of(group, blx__group_member_id(group, name)).inherited_ns;
+	}
+	if (handed != NULL) {
+		silence.handed_unrenewed_ns =
+			long_waits->handover->received_ns - handed->unrenewed_ns;
+		silence.handed_unheard_ns = long_waits->handover->received_ns - handed->unheard_ns;
+	}
+	return silence;
+}
+
+static void silence_encode(
+	struct blx__long_waits *long_waits, const char *name, struct blx__buf *bytes)
+{
+	uint64_t unrenewed_ns = blx__reconcile_unrenewed_since(long_waits->reconcile, name);
+	uint64_t unheard_ns = blx__reconcile_unheard_since(long_waits->reconcile, name);
+	uint64_t now_ns = blx__leader_time_ns(long_waits->group);
+	struct blx__handover_silence silence = {
+		.unrenewed_ns = now_ns - unrenewed_ns, .unheard_ns = now_ns - unheard_ns};
+
+	INVARIANT(unrenewed_ns <= now_ns && unheard_ns <= now_ns);
+	if (snprintf(silence.name, sizeof silence.name, "%s", name) < (int)sizeof silence.name) {
+		blx__handover_encode_silence(bytes, &silence);
+	}
+}
+
+static void send_silences(struct blx__long_waits *long_waits)
+{
+	const struct blx__members *members = blx__group_members(long_waits->group);
+	struct blx__buf bytes;
+
+	blx__buf_init(&bytes);
+	blx__handover_encode_head(&bytes, long_waits->leadership);
+	for (unsigned i = 0; i < members->count; i++) {
+		silence_encode(long_waits, members->list[i].name, &bytes);
+	}
+	if (members->count < BLX__MEMBERS_MAX) {
+		silence_encode(long_waits, BLX__RECONCILE_FORMER_HOSTS, &bytes);
+	}
+	for (unsigned i = 0; blx__buf_ok(&bytes) && i < members->count; i++) {
+		if (members->list[i].role == BLX__VOTER) {
+			/* Without it, the successor only waits longer. */
+			(void)blx__peers_send(blx__group_info(long_waits->group)->peers,
+				members->list[i].id, BLX__KIND_HANDOVER, bytes.data, bytes.len);
+		}
+	}
+	blx__buf_finish(&bytes);
+}
+
+void blx__long_waits_hand_over(struct blx__long_waits *long_waits)
+{
+	if (long_waits->leadership.term == 0 || blx__group_is_leader(long_waits->group)) {
+		return;
+	}
+	/* In a later term the list has forgotten the renewals of this one. */
+	if (long_waits->hosts->term == long_waits->leadership.term) {
+		send_silences(long_waits);
+	}
+	long_waits->leadership.term = 0;
+}
+
+/* Only a voter is believed, because it could lead and decide by itself. */
+void blx__long_waits_inherit(
+	struct blx__long_waits *long_waits, uint64_t from, struct blx__reader *reader)
+{
+	const struct blx__member *sender = blx__group_member(long_waits->group, from);
+	struct blx__handover *handover =
+		sender != NULL && sender->role == BLX__VOTER
+			? blx__handover_decode(reader, blx__leader_time_ns(long_waits->group))
+			: NULL;
+
+	if (handover == NULL || (long_waits->handover != NULL &&
+					long_waits->handover->ended.term >= handover->ended.term)) {
+		blx__free(handover);
+		return;
+	}
+	blx__free(long_waits->handover);
+	long_waits->handover = handover;
+	blx__reconcile_stir(long_waits->reconcile);
 }
 
 /* ---- the table of waits ---------------------------------------------------------- */

@@ -112,11 +112,12 @@ static struct blx__recorded_silence recorded_of(struct blx__reconcile *reconcile
 }
 
 /* Returns when a silence began. last_ns is the last sign that this member knows of. */
-static uint64_t silent_since(
-	const struct blx__reconcile *reconcile, uint64_t last_ns, uint64_t recorded_ns)
+static uint64_t silent_since(const struct blx__reconcile *reconcile, uint64_t last_ns,
+	uint64_t recorded_ns, uint64_t handed_ns)
 {
 	uint64_t since_ns = recorded_ns != 0 ? recorded_ns : began_ns_of(reconcile);
 
+	since_ns = handed_ns != 0 && handed_ns < since_ns ? handed_ns : since_ns;
 	return last_ns > since_ns ? last_ns : since_ns;
 }
 
@@ -129,8 +130,25 @@ static int64_t age_of(const struct blx__reconcile *reconcile, uint64_t since_ns)
 
 uint64_t blx__reconcile_unrenewed_since(struct blx__reconcile *reconcile, const char *name)
 {
+	struct blx__recorded_silence recorded = recorded_of(reconcile, name);
+
 	return silent_since(reconcile, reconcile->ops->kept_ns(name, reconcile->data),
-		recorded_of(reconcile, name).unrenewed_ns);
+		recorded.unrenewed_ns, recorded.handed_unrenewed_ns);
+}
+
+static uint64_t unheard_since(struct blx__reconcile *reconcile, const char *name, uint64_t heard_ns)
+{
+	struct blx__recorded_silence recorded = recorded_of(reconcile, name);
+
+	return silent_since(reconcile, heard_ns, recorded.unheard_ns, recorded.handed_unheard_ns);
+}
+
+uint64_t blx__reconcile_unheard_since(struct blx__reconcile *reconcile, const char *name)
+{
+	uint64_t heard_ns = 0;
+
+	(void)reconcile->ops->member(name, &heard_ns, reconcile->data);
+	return unheard_since(reconcile, name, heard_ns);
 }
 
 static bool has_renewed(struct blx__reconcile *reconcile, const char *name)
@@ -261,8 +279,7 @@ static struct blx__node_heard heard_of(
 	struct blx__node_heard heard = {
 		.gone = node->claimed && member != (uint64_t)node->facts.member,
 		.never = member == 0 || heard_ns == 0,
-		.age_ns = age_of(reconcile, silent_since(reconcile, heard_ns,
-						    recorded_of(reconcile, node->name).unheard_ns)),
+		.age_ns = age_of(reconcile, unheard_since(reconcile, node->name, heard_ns)),
 		.kept_ago_ns = kept_ago_ns(node->name, reconcile),
 		.lease_fault = lease_fault_of(reconcile, node)};
 

@@ -26,10 +26,13 @@ struct blx__attester;
 /* Stands for the hosts of the cluster before a recovery, as if they were one that never renews. */
 #define BLX__RECONCILE_FORMER_HOSTS ""
 
-/* What the checkpoints say of a member's silence. Its times are leader time; 0: nothing. */
+/* What the checkpoints say of a member's silence, and what the previous leader has handed over. Its
+ * times are leader time; 0: nothing. */
 struct blx__recorded_silence {
 	uint64_t unrenewed_ns; /* no leader has granted a renewal that arrived later */
 	uint64_t unheard_ns;
+	uint64_t handed_unrenewed_ns; /* likewise, but this leader may have */
+	uint64_t handed_unheard_ns;
 };
 
 struct blx__reconcile_ops {
@@ -121,6 +124,9 @@ uint64_t blx__reconcile_delay_ns(const struct blx__reconcile *reconcile);
 /* Returns the leader time after which no renewal of the host has arrived that any leader has
  * granted, or that this one may still grant. */
 uint64_t blx__reconcile_unrenewed_since(struct blx__reconcile *reconcile, const char *name);
+
+/* Returns the leader time after which no leader has heard the member. */
+uint64_t blx__reconcile_unheard_since(struct blx__reconcile *reconcile, const char *name);
 
 /* Returns for how long the leaders have expected a renewal of the host, as of the last pass. */
 int64_t blx__reconcile_awaited_ns(

@@ -166,9 +166,9 @@ Test(leases, a_holder_that_always_renews_late_is_overdue_only_once, .init = begi
 
 Test(leases, a_wait_resumes_only_for_the_same_silence, .init = begin, .fini = end)
 {
-	struct blx__lease_wait waits[] = {{1, grant(1, LONG_MS), 60000 * MS, 0},
-		{2, grant(2, LONG_MS), 60000 * MS, 0}, {3, grant(3, LONG_MS), 60000 * MS, 0},
-		{4, 1, 60000 * MS, 0}};
+	struct blx__lease_wait waits[] = {{1, grant(1, LONG_MS), 60000 * MS, 0, true},
+		{2, grant(2, LONG_MS), 60000 * MS, 0, true},
+		{3, grant(3, LONG_MS), 60000 * MS, 0, true}, {4, 1, 60000 * MS, 0, true}};
 	struct blx__lease_due one;
 
 	(void)grant(3, LONG_MS);
@@ -207,6 +207,25 @@ Test(leases, a_new_leader_deducts_only_a_checkpoint_of_its_era, .init = begin, .
 	cr_assert_eq(blx__leases_follow(&leases, feed.history), 0);
 	blx__leases_written(&leases, 2);
 	cr_assert(blx__leases_is_clear(&leases, 2));
+}
+
+Test(leases, only_a_long_one_gets_checkpoints_in_its_record, .init = begin, .fini = end)
+{
+	struct blx__lease_wait wait;
+
+	(void)grant(1, BLX__LEASE_LONG_MS);
+	(void)grant(2, 20000);
+	restart();
+	blx__leases_pass(&leases, 8000 * MS);
+	cr_assert(blx__leases_checkpoint_due(&leases, &wait));
+	cr_assert_eq(wait.id, 2);
+	cr_assert_not(blx__leases_checkpoint_due(&leases, &wait));
+	cr_assert_not(blx__leases_is_clear(&leases, 2), "the write may still commit");
+
+	blx__leases_written(&leases, 2); /* it has failed */
+	blx__leases_pass(&leases, 8000 * MS);
+	cr_assert(blx__leases_checkpoint_due(&leases, &wait));
+	cr_assert_eq(wait.spent_ns, 16000 * MS);
 }
 
 Test(leases, the_first_to_expire_comes_first, .init = begin, .fini = end)

@@ -93,6 +93,11 @@ bool blx__checkpoints_clear(
 	return true;
 }
 
+uint64_t blx__checkpoints_revision_before(struct blx__group *system)
+{
+	return blx__machine_revision(blx__group_machine(system));
+}
+
 struct blx__checkpoint blx__checkpoints_get(
 	struct blx__group *system, enum blx__checkpoint_kind kind, const char *key)
 {

@@ -192,7 +192,7 @@ static uint64_t kept_ns(const char *name, void *data)
 static struct blx__recorded_silence recorded(const char *name, void *data)
 {
 	(void)data;
-	return strcmp(name, "n") == 0 ? world.recorded : (struct blx__recorded_silence){0, 0};
+	return strcmp(name, "n") == 0 ? world.recorded : (struct blx__recorded_silence){0};
 }
 
 static bool submit(const struct blx__txn *txn, const char *from, void *data)
