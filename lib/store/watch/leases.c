@@ -407,7 +407,8 @@ void blx__leases_hasten(struct blx__leases *leases, uint64_t term_ns)
 			struct lease *lease = lease_of(link);
 
 			if (lease->revision <= leases->began && !lease->is_renewed &&
-				!lease->is_overdue && lease->usual_ns > term_ns) {
+				!lease->is_overdue &&
+				lease->usual_ns + leases->patience_ns > term_ns) {
 				overdue_in(leases, lease, 0);
 			}
 		}

@@ -104,7 +104,7 @@ bool blx__leases_overdue(struct blx__leases *leases, struct blx__lease_wait *ret
 void blx__leases_postpone(struct blx__leases *leases, uint64_t id, uint64_t delay_ns);
 
 /* Makes each lease overdue after patience_ns that is older than blx__leases_begin(), has not been
- * renewed since, and would otherwise take more than term_ns. */
+ * renewed since, and would otherwise leave less than patience_ns of term_ns for its checkpoint. */
 void blx__leases_hasten(struct blx__leases *leases, uint64_t term_ns);
 
 /* Continues the wait of an earlier leader, and sets its length. Returns false if the lease has been

@@ -10,3 +10,10 @@ then the lease has ended within 1 s
 when a client gets a lease of 60000 ms
 then the lease exists for 67 s
 then the lease has ended within 10 s
+
+# Each leader finds this one overdue just before its term ends, which is too late for a write.
+when n1 and n2 take turns to lead every 4050 ms
+when 9000 ms pass
+when a client gets a lease of 10000 ms
+then the lease exists for 11 s
+then the lease has ended within 6 s
