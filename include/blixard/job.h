@@ -71,9 +71,10 @@ BLX_API int blx_job_run(blx_client *client, const char *name, uint32_t timeout_m
 /*
  * Like blx_job_run(), with arguments that replace the word "${BLIXARD_ARGS}" in the job's command.
  * args ends with NULL; NULL: none. A queued run with the same arguments counts. Any reader of
- * the job can read them. BLX_EINVAL: the command lacks that word, or an argument is not UTF-8.
- * BLX_ETOOBIG: they take more than 1024 bytes with their NULs. BLX_EVERSION: the cluster version
- * is below 6. *ret_run is the number of the run; ret_run may be NULL.
+ * the job can read them. Arguments take the rights to change the command: "svc" at the job's
+ * service and secrets, and "read" at its files. BLX_EINVAL: the command lacks that word, or an
+ * argument is not UTF-8. BLX_ETOOBIG: they take more than 1024 bytes with their NULs. BLX_EVERSION:
+ * the cluster version is below 6. *ret_run is the number of the run; ret_run may be NULL.
  */
 BLX_API int blx_job_run_args(blx_client *client, const char *name, const char *const *args,
 	uint32_t timeout_ms, uint64_t *ret_run, blx_error *error);

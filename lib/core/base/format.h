@@ -170,6 +170,9 @@
 /* The first version whose leaders count their waits on one clock. */
 #define BLX__FORMAT_LEADER_CLOCK 7
 
+/* The first version in which the arguments of a run take rights: access/access_runs.h. */
+#define BLX__FORMAT_ARGS_RIGHTS 7
+
 /* The first version that puts unstable hosts on probation. */
 #define BLX__FORMAT_HOST_PROBATION 7
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_machine = static_library('blx-machine',
   files(
-    'access/access.c', 'access/access_copies.c', 'access/access_sources.c',
+    'access/access.c', 'access/access_copies.c', 'access/access_runs.c', 'access/access_sources.c',
     'access/access_effects.c', 'access/access_inputs.c',
     'access/access_change.c', 'access/machine_rights.c', 'access/rights.c',
     'access/rights_log.c', 'access/subjects.c', 'clock.c', 'command.c', 'image.c',

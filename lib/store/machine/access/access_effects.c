@@ -4,11 +4,13 @@
 #include "core/base/format.h"
 #include "core/base/mem.h"
 #include "store/machine/access/access_inputs.h"
+#include "store/machine/access/access_runs.h"
 #include "store/machine/keeps_impl.h"
 #include "store/machine/machine_impl.h"
 #include "store/record/cluster/lease_record.h"
 #include "store/record/input/inputs.h"
 #include "store/record/input/secret.h"
+#include "store/record/job/job.h"
 #include "store/record/table/fields.h"
 
 struct check {
@@ -133,12 +135,13 @@ bool blx__access_has_effects(const struct blx__txn_line *line)
 {
 	return blx__txn_writes(line->kind) &&
 	       (is_in(line, BLX__LEASES_DIR) || is_in(line, ":migrations") ||
-		       blx__source_key_is(line->key, line->key_len));
+		       is_in(line, BLX__JOBS_DIR) || blx__source_key_is(line->key, line->key_len));
 }
 
 static int check_line(void *data, const struct blx__txn_line *line)
 {
 	struct check *check = data;
+	bool is_put = line->kind == BLX__TXN_PUT || line->kind == BLX__TXN_PUT_WHILE;
 
 	if (!blx__access_has_effects(line)) {
 		return 0;
@@ -146,11 +149,17 @@ static int check_line(void *data, const struct blx__txn_line *line)
 	if (is_in(line, BLX__LEASES_DIR)) {
 		return add_leases(check, line);
 	}
+	if (is_in(line, BLX__JOBS_DIR)) {
+		return is_put && check->system->version >= BLX__FORMAT_ARGS_RIGHTS
+			       ? blx__access_check_runs(&check->pass, check->subject, check->tree,
+					 line, check->error)
+			       : 0;
+	}
 	if (!is_in(line, ":migrations")) {
 		return blx__changed_inputs_add(&check->changed, line->key, line->key_len,
 			line->kind == BLX__TXN_DELETE_TREE);
 	}
-	if (line->kind == BLX__TXN_PUT || line->kind == BLX__TXN_PUT_WHILE) {
+	if (is_put) {
 		return check_migration(check, line);
 	}
 	check->removes_migration = true;

@@ -6,6 +6,7 @@
  *	a put or delete of a file or secret in use     access_inputs.h
  *	a change or the end of a lease that such a value is bound to
  *	a migration that may replace a directory
+ *	the arguments of a job's run                   access_runs.h, from cluster version 7
  *
  * Like access.h, this judges the lines of both branches against the state before the transaction.
  * Members before cluster version 6 apply such transactions, so until then all do. Pure.

@@ -287,6 +287,54 @@ Test(access_effects, nothing_changes_before_cluster_version_6, .init = begin, .f
 	cr_assert_eq(one(BLX__TXN_PUT, "/:nodes/n1", "{}"), 0, "%s", e.why);
 }
 
+#define RUN(number, state, args)                                                                   \
+	"{\"number\":" #number ",\"state\":\"" state "\",\"args\":[" args "]}"
+#define JOB(runs) "{\"last_run\":2,\"runs\":[" runs "]}"
+
+static void begin_job(void)
+{
+	begin();
+	store("/:config/version", "7");
+	store("/:services/task", SERVICE "," INPUTS "}");
+	allow("/:acl/job", "/:jobs/task", "\"svc\"");
+}
+
+static int put_job(const char *value)
+{
+	return one(BLX__TXN_PUT, "/:jobs/task", value);
+}
+
+Test(access_effects, arguments_take_the_rights_of_the_command, .init = begin_job, .fini = end)
+{
+	cr_assert_eq(put_job(JOB(RUN(1, "Queued", ""))), 0, "%s", e.why);
+	assert_refused(put_job(JOB(RUN(1, "Queued", "\"id\""))), "/:services/task");
+	assert_refused(put_job(JOB(RUN(1, "Queued", "\"\""))), "/:services/task");
+	allow("/:acl/a", "/:services/task", "\"svc\"");
+	assert_refused(put_job(JOB(RUN(1, "Queued", "\"id\""))), "/:secrets/app/db");
+	allow("/:acl/b", "/:secrets/app/db", "\"svc\"");
+	cr_assert_eq(put_job(JOB(RUN(1, "Queued", "\"id\""))), 0, "%s", e.why);
+}
+
+Test(access_effects, the_arguments_of_others_can_stay_but_not_change, .init = begin_job,
+	.fini = end)
+{
+	store("/:jobs/task", JOB(RUN(1, "Queued", "\"a\"")));
+	assert_refused(put_job(JOB(RUN(1, "Queued", "\"b\""))), "arguments");
+	assert_refused(put_job(JOB(RUN(1, "Queued", "\"a\",\"b\""))), "arguments");
+	assert_refused(put_job(JOB(RUN(2, "Queued", "\"a\""))), "arguments");
+	cr_assert_eq(
+		put_job(JOB(RUN(1, "Queued", "\"a\"") "," RUN(2, "Queued", ""))), 0, "%s", e.why);
+	cr_assert_eq(put_job(JOB(RUN(1, "Stopped", "\"a\""))), 0, "%s", e.why);
+	assert_refused(put_job(JOB(RUN(1, "Queued", "\"a\""))), "arguments");
+}
+
+Test(access_effects, arguments_take_no_rights_before_cluster_version_7, .init = begin, .fini = end)
+{
+	store("/:services/task", SERVICE "," INPUTS "}");
+	allow("/:acl/job", "/:jobs/task", "\"svc\"");
+	cr_assert_eq(put_job(JOB(RUN(1, "Queued", "\"id\""))), 0, "%s", e.why);
+}
+
 static bool has_effects(uint8_t kind, const char *path)
 {
 	struct blx__key key = key_at(path);
