@@ -45,11 +45,14 @@ static void print_findings(const json_t *findings, size_t max, bool with_remedie
 	}
 }
 
-/* An access rule that grants less than it seems to is no fault of the cluster. */
+/* An access rule that grants less than it seems to is no fault of the cluster, and neither is a
+ * fence agent of the operator's own. */
 static bool has_fault(const json_t *findings)
 {
 	for (size_t i = 0; i < json_array_size(findings); i++) {
-		if (strcmp(status_text(json_array_get(findings, i), "check"), "access-rule") != 0) {
+		const char *check = status_text(json_array_get(findings, i), "check");
+
+		if (strcmp(check, "access-rule") != 0 && strcmp(check, "unknown-agent") != 0) {
 			return true;
 		}
 	}

@@ -64,6 +64,7 @@ echo "$password" | blx secret put pdu
 tested "$a" TestFailed "says that the host is off; see there: journalctl -u 'blixard-fence-*'" fence_options=plug=9
 diagnosed "the fence agent of n$a is not used" blx
 tested "$a" Ready "" fence_options="plug=$a"
+diagnosed "as the fence agent of n$a, but does not know that agent" blx
 tested "$b" TestFailed "n$a has the same agent and options" \
 	fence_agent="$dir/pdu/fence_rig" fence_options="plug=$a" fence_secret=pdu
 tested "$b" TestFailed "does not cut the power" fence_agent=/usr/sbin/fence_compute

@@ -311,6 +311,13 @@ static const struct {
 		"agent, its "
 		"line in their lists and the key for secrets. \"blixard node set NODE "
 		"fence_agent=PATH\" tests it again."},
+	[FENCE_AGENT_UNKNOWN] = {"unknown-agent",
+		"Make sure that its action \"off\" succeeds only when the host has lost its power "
+		"and "
+		"cannot resume, and that \"status\" succeeds only while the host is on. With an "
+		"agent "
+		"that only cuts the network or the storage, or leaves the host asleep, services "
+		"can run twice."},
 	[POWERED_OFF] = {"powered-off",
 		"Find out why it was silent, and switch it on. It rejoins by itself."},
 	[UNFENCEABLE] = {"unfenceable",

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/doctor/findings_fence_agent.h"
 
+#include "core/base/fence_agents.h"
 #include "ops/doctor/survey.h"
 
 /* It is made for trials, so the cluster uses it. */
@@ -11,6 +12,24 @@ static bool is_dummy(const char *agent)
 	return name != NULL && strcmp(name, "/fence_dummy") == 0;
 }
 
+/* The test of an agent asks only for the status, and cannot tell what "off" does. */
+static void check_known(struct exam *exam, const char *name, const char *agent)
+{
+	enum blx__fence_agent_kind kind = blx__fence_agent_kind_of(agent);
+
+	exam->about.path = agent;
+	if (kind == BLX__FENCE_AGENT_POWERLESS) { /* an older leader has tested it */
+		blx__exam_add(exam, WARNING, FENCE_AGENT,
+			"the fence agent of %s does not cut the power of a host", name);
+	} else if (kind == BLX__FENCE_AGENT_UNKNOWN) {
+		blx__exam_add(exam, WARNING, FENCE_AGENT_UNKNOWN,
+			"the cluster uses %s as the fence agent of %s, but does not know that "
+			"agent",
+			agent, name);
+	}
+	exam->about.path = NULL;
+}
+
 void blx__findings_check_fence_agent(struct exam *exam, const char *name, const json_t *node)
 {
 	const json_t *fencing = json_object_get(node, "fencing");
@@ -18,7 +37,11 @@ void blx__findings_check_fence_agent(struct exam *exam, const char *name, const 
 	const char *agent = blx__field_string(node, "fence_agent");
 	bool is_ready = blx__field_is(fencing, "state", "Ready");
 
-	if (agent[0] == '\0' || (is_ready && !is_dummy(agent))) {
+	if (agent[0] == '\0') {
+		return;
+	}
+	if (is_ready && !is_dummy(agent)) {
+		check_known(exam, name, agent);
 		return;
 	}
 	exam->about.path = agent;

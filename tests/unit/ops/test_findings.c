@@ -958,3 +958,15 @@ Test(findings, a_setting_that_overrides_the_failover_time_is_named)
 		"failover.time is 3 s, but host.lease is set to 10 s, and a failover takes 12.8 s");
 	assert_finds(survey_with("", "", TIMES("")), "failover-time failover-time failover-time");
 }
+
+#define READY_AGENT(path)                                                                          \
+	"{'nodes': {'b': {'fence_agent': '" path "', 'fencing': {'state': 'Ready'}}}}"
+
+Test(findings, a_fence_agent_that_is_not_known_is_named)
+{
+	assert_finds(survey_with("", "", READY_AGENT("/usr/sbin/fence_ipmilan")), "");
+	assert_finds(survey_with("", "", READY_AGENT("/usr/sbin/fence_virsh")), "");
+	assert_finds(survey_with("", "", READY_AGENT("/opt/fence_own")), "unknown-agent");
+	assert_finds(survey_with("", "", READY_AGENT("/opt/fence_")), "unknown-agent");
+	assert_finds(survey_with("", "", READY_AGENT("/sbin/fence_aws_vpc_net")), "fence-agent");
+}

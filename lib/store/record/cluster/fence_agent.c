@@ -2,6 +2,7 @@
 #include "store/record/cluster/fence_agent.h"
 
 #include "core/base/assert.h"
+#include "core/base/fence_agents.h"
 #include "store/record/input/secret.h"
 #include "store/record/table/names.h"
 
@@ -61,47 +62,20 @@ const struct blx__dict_rule blx__rule_fence_options = {
 		    "(use fence_secret), verbose, debug, help, version and missing_as_off"},
 	{is_one_line, "a string without control characters"}};
 
-static const char *name_of(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash != NULL ? slash + 1 : path;
-}
-
-/* These are agents of fence-agents 4.12. The first list has those for service processors, blade
- * chassis and power switches. Those of the second call only one state of a guest off: Halted, down,
- * TERMINATED or SHUTOFF. Their hypervisors give a saved guest another state. */
 bool blx__fence_agent_proves_off(const char *path)
 {
-	static const char *const hardware[] = {"fence_alom", "fence_amt", "fence_apc",
-		"fence_apc_snmp", "fence_bladecenter", "fence_cdu", "fence_cisco_ucs",
-		"fence_cyberpower_ssh", "fence_drac", "fence_drac5", "fence_eaton_snmp",
-		"fence_emerson", "fence_eps", "fence_hds_cb", "fence_hpblade", "fence_ibmblade",
-		"fence_idrac", "fence_ilo", "fence_ilo2", "fence_ilo3", "fence_ilo3_ssh",
-		"fence_ilo4", "fence_ilo4_ssh", "fence_ilo5", "fence_ilo5_ssh",
-		"fence_ilo_moonshot", "fence_ilo_mp", "fence_ilo_ssh", "fence_imm",
-		"fence_intelmodular", "fence_ipdu", "fence_ipmilan", "fence_ipmilanplus",
-		"fence_ironic", "fence_lindypdu", "fence_netio", "fence_powerman", "fence_raritan",
-		"fence_raritan_px3", "fence_redfish", "fence_rsa", "fence_rsb",
-		"fence_tripplite_snmp", "fence_wti", NULL};
-	static const char *const guests[] = {
-		"fence_xenapi", "fence_rhevm", "fence_gce", "fence_openstack", NULL};
-
-	return is_among(name_of(path), hardware) || is_among(name_of(path), guests);
+	return blx__fence_agent_kind_of(path) == BLX__FENCE_AGENT_PROVES_OFF;
 }
 
 const char *blx__fence_agent_flaw(const struct blx__host *node)
 {
-	static const char *const powerless[] = {
-		"fence_ack_manual", "fence_compute", "fence_evacuate", NULL};
-
 	BLX__DICT_FOREACH (option, node->fence_options) {
 		if (strcmp(option, "network_fencing") == 0) { /* with any value */
 			return "with the option network_fencing, it confirms a power-off while the "
 			       "host still runs";
 		}
 	}
-	return is_among(name_of(node->fence_agent), powerless)
+	return blx__fence_agent_kind_of(node->fence_agent) == BLX__FENCE_AGENT_POWERLESS
 		       ? "it does not cut the power of a host"
 		       : NULL;
 }

@@ -38,7 +38,7 @@ extern const struct blx__text_rule blx__rule_fence_secret;
 extern const struct blx__dict_rule blx__rule_fence_options;
 
 /* Ends the cause of a failure. */
-#define BLX__FENCE_MAY_RESUME "a guest that is saved or suspended looks like that, and may resume"
+#define BLX__FENCE_MAY_RESUME "a host that is asleep or saved looks like that, and may resume"
 
 /* Returns whether the agent is known to call a host off only if it has lost its processes. Most
  * agents of hypervisors also call a saved or suspended guest off, which may resume. So the Off of

@@ -36,6 +36,10 @@ Test(unit_fence_agent, a_host_that_was_off_already_counts_only_if_it_cannot_be_s
 	cr_assert_eq(judge("/usr/sbin/fence_ipmilan", ALREADY, false), 0);
 	cr_assert_eq(judge("/usr/sbin/fence_xenapi", ALREADY, false), 0);
 	cr_assert_eq(judge("/usr/sbin/fence_openstack", ALREADY, false), 0);
+	cr_assert_eq(judge("/usr/sbin/fence_amt", ALREADY, false), BLX_ECONFLICT);
+	cr_assert_eq(judge("/usr/sbin/fence_amt", "Success: Powered OFF\n", false), 0);
+	cr_assert_eq(judge("/usr/sbin/fence_cisco_ucs", ALREADY, false), BLX_ECONFLICT);
+	cr_assert_eq(judge("/usr/sbin/fence_ipmi", ALREADY, false), BLX_ECONFLICT);
 	cr_assert_eq(judge("/usr/sbin/fence_pve", ALREADY, false), BLX_ECONFLICT);
 	cr_assert_eq(judge("/usr/sbin/fence_vmware_rest", ALREADY, false), BLX_ECONFLICT);
 }

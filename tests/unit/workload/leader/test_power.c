@@ -201,6 +201,16 @@ Test(power, no_power_off_by_an_agent_that_another_node_has_too, .init = begin, .
 	cr_assert_eq(fencing->state, BLX__FENCING_OFF_FAILED);
 }
 
+/* Its state is Ready, as a leader of release 0.4 has left it. */
+Test(power, no_power_off_by_the_security_groups_of_aws, .init = begin, .fini = end)
+{
+	(void)snprintf(world.nodes[1].fence_agent, BLX__DETAIL_MAX, "/sbin/fence_aws_vpc_net");
+	silence(2 * S);
+	cr_assert_eq(decide(), BLX__FENCE_ORDER_NONE);
+	cr_assert_eq(fencing->state, BLX__FENCING_OFF_FAILED);
+	cr_assert_not_null(strstr(fencing->detail, "does not cut the power"));
+}
+
 Test(power, no_power_off_by_an_agent_that_only_cuts_the_network, .init = begin, .fini = end)
 {
 	static const char options[] = "network_fencing\0"
