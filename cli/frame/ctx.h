@@ -162,5 +162,8 @@ const char *input_name(const char *name);
 /* Returns the argument itself, or the bytes of standard input if the argument is "-" or NULL. Then
  * restarts the timeout, because typing may take longer. */
 struct input input_value(struct ctx *ctx, const char *word);
+/* Likewise, the bytes of a file, or of standard input if name is "-". Quits if there are more than
+ * max. */
+struct input input_bytes(struct ctx *ctx, const char *name, size_t max);
 
 #endif

@@ -17,6 +17,7 @@
 #include <blixard/client.h>
 #include <blixard/error.h>
 #include <blixard/store.h>
+#include <blixard/txn.h>
 
 #include <stddef.h>
 #include <stdint.h>
@@ -36,6 +37,18 @@ extern "C" {
  */
 BLX_API int blx_secret_put(blx_client *client, const char *name, const void *value, size_t len,
 	uint32_t timeout_ms, uint64_t *ret_version, blx_error *error);
+
+/*
+ * Adds the put of a secret to a transaction, so that several secrets and files change together, and
+ * no service gets only some of them. Otherwise like blx_secret_put(). It reads the secret's record
+ * and the public key, and adds a guard on each: if the commit fails with BLX_ECONFLICT, begin a new
+ * transaction. The encrypted value is a third larger, and counts against BLX_TXN_RECORDS_MAX.
+ * *ret_version is the version after the commit; ret_version may be NULL. BLX_ENOENT: the cluster
+ * has no key. BLX_ETOOBIG.
+ */
+BLX_API int blx_txn_put_secret(blx_txn *txn, blx_client *client, const char *name,
+	const void *value, size_t len, uint32_t timeout_ms, uint64_t *ret_version,
+	blx_error *error);
 
 /* Removes a secret, with the versions that deployments keep. Services that name it continue, but
  * cannot start again. BLX_ENOENT. */

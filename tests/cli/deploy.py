@@ -201,7 +201,10 @@ class Deploying(WithMember):
         for words, code, text in (
                 ("deploy rm app", 5, "deploy rm app: conflict: it can only be removed while it is stopped; run"),
                 ("svc rm sum", 7, 'svc rm sum: permission denied: it belongs to a job: use "blixard job rm sum"'),
-                ("secret put db", 2, "secret put db: invalid argument: the value must have"),
+                ("secret put a b", 2, '"a" is not NAME=FILE'),
+                ("secret put a=/absent", 4, "read /absent: No such file"),
+                ("secret put a=/dev/null a=/dev/null", 2, "the secret a is given twice"),
+                ("secret put db", 2, "secret put: invalid argument: secret db: the value must have"),
                 ("svc set db --after db", 2, "svc set: invalid argument: service db: ")):
             self.assertIn(text, self.blixard(*words.split(), code=code).err)
         for text, noun in (("services: {x: {copies: 1, command: [serve]}}", "service"),

@@ -324,6 +324,7 @@ def of_vms_that_are_defined():
     json_run("secret", "keygen", f"{DIR}/secrets.key")
     both("secret", "use-key", f"{DIR}/secrets.key")
     json_run("secret", "put", "app/db", stdin=b"hunter2")
+    json_run("secret", "put", f"tls/cert={DIR}/secrets.key", "tls/key=-", stdin=b"hunter2")
     json_run("secret", "put", ESC, code=2, lines=0, stdin=b"hunter2")
     both("secret", "ls")
     json_run("secret", "rm", "app/db")

@@ -90,25 +90,38 @@ struct sealing {
 	char path[BLX__PATH_TEXT_SIZE]; /* of the record */
 	uint64_t revision;              /* of the record; 0: there is none */
 	struct blx__secret *secret;     /* owned; with the version and the time to write */
+	blx_txn *txn; /* borrowed; gets the write. NULL: it is committed at once */
 };
 
 /* The guard on the key lets no secret for the previous key follow a rotation. */
+static int add_sealed(
+	const struct sealing *sealing, const char *text, blx_txn *txn, blx_error *error)
+{
+	const char *path = sealing->path;
+	int rv = blx_txn_if_revision(txn, KEY_PATH, sealing->key.revision);
+
+	if (rv == 0) {
+		rv = sealing->revision != 0 ? blx_txn_if_revision(txn, path, sealing->revision)
+					    : blx_txn_if_absent(txn, path);
+	}
+	rv = rv != 0 ? rv : blx_txn_put(txn, path, text, strlen(text));
+	return rv == 0 ? 0
+		       : blx__error_set(error, rv, "secret %s: the transaction cannot take it: %s",
+				 sealing->name, blx_strerror(rv));
+}
+
 static int commit_sealed(const struct sealing *sealing, const char *text, blx_error *error)
 {
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	const char *path = sealing->path;
 	blx_txn *txn;
 	int rv;
 
 	if (blx_txn_create(&txn) != 0) {
 		return no_memory(error);
 	}
-	(void)blx_txn_if_revision(txn, KEY_PATH, sealing->key.revision);
-	(void)(sealing->revision != 0 ? blx_txn_if_revision(txn, path, sealing->revision)
-				      : blx_txn_if_absent(txn, path));
-	(void)blx_txn_put(txn, path, text, strlen(text));
+	rv = add_sealed(sealing, text, txn, error);
 	opts.timeout_ms = blx__left_ms(sealing->until_ns);
-	rv = blx_txn_commit(sealing->client, txn, &opts, NULL, error);
+	rv = rv != 0 ? rv : blx_txn_commit(sealing->client, txn, &opts, NULL, error);
 	blx_txn_free(txn);
 	return rv;
 }
@@ -133,7 +146,11 @@ static int write_sealed(struct sealing *sealing, const void *value, size_t len, 
 	}
 	memcpy(secret->key, sealing->key.public, sizeof secret->key);
 	text = blx__record_encode(&blx__secret_record, secret, NULL);
-	return text != NULL ? commit_sealed(sealing, text, error) : no_memory(error);
+	if (text == NULL) {
+		return no_memory(error);
+	}
+	return sealing->txn != NULL ? add_sealed(sealing, text, sealing->txn, error)
+				    : commit_sealed(sealing, text, error);
 }
 
 /* ---- put and remove ------------------------------------------------------------- */
@@ -164,14 +181,12 @@ static int prepare_put(struct sealing *sealing, blx_error *error)
 	return rv;
 }
 
-int blx_secret_put(blx_client *client, const char *name, const void *value, size_t len,
+static int put(blx_txn *txn, blx_client *client, const char *name, const void *value, size_t len,
 	uint32_t timeout_ms, uint64_t *ret_version, blx_error *error)
 {
-	BLX__ENTER_WRITE(error);
-
 	BLX__CLEANUP_FREE struct blx__secret *secret = NULL;
 	struct sealing sealing = {
-		.client = client, .until_ns = blx__until_ns(timeout_ms), .name = name};
+		.client = client, .until_ns = blx__until_ns(timeout_ms), .name = name, .txn = txn};
 	int rv = path_of(client, name, sealing.path, error);
 
 	if (rv != 0) {
@@ -194,6 +209,23 @@ int blx_secret_put(blx_client *client, const char *name, const void *value, size
 		*ret_version = (uint64_t)secret->version;
 	}
 	return rv;
+}
+
+int blx_secret_put(blx_client *client, const char *name, const void *value, size_t len,
+	uint32_t timeout_ms, uint64_t *ret_version, blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+
+	return put(NULL, client, name, value, len, timeout_ms, ret_version, error);
+}
+
+int blx_txn_put_secret(blx_txn *txn, blx_client *client, const char *name, const void *value,
+	size_t len, uint32_t timeout_ms, uint64_t *ret_version, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	return txn != NULL ? put(txn, client, name, value, len, timeout_ms, ret_version, error)
+			   : blx__error_set(error, BLX_EINVAL, "secret: txn must not be NULL");
 }
 
 int blx_secret_remove(blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error)

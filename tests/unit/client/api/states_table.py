@@ -71,7 +71,7 @@ READS = set("""
     blx_service_exec blx_service_inspect_data
     blx_service_logs_open blx_vm_balloon blx_vm_console_open blx_vm_inspect blx_vm_logs_open
     blx_region_diff blx_region_status blx_lease_renew_async blx_service_release blx_staleness_get
-    blx_node_schedule_backups blx_snapshot_save_stale blx_secret_list
+    blx_node_schedule_backups blx_snapshot_save_stale blx_secret_list blx_txn_put_secret
     blx_allow_list_ask blx_deployment_status blx_deployment_wait blx_job_status blx_job_wait blx_service_obstacles
     blx_snapshot_save blx_sql_query blx_status blx_view_values blx_view_groups blx_watch_open
 """.split())

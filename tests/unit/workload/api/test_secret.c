@@ -279,3 +279,56 @@ Test(inputs, no_way_to_define_drops_an_invalid_value, .init = begin, .fini = end
 	(void)snprintf(large, sizeof large, "{'env': {'A': '%04092d'}}", 0);
 	cr_assert_eq(define(large), 0, "%s", one.error.message);
 }
+
+static blx_txn *pair_of(const char *value, uint64_t expected_version)
+{
+	static const char *const names[] = {"tls/cert", "tls/key"};
+	blx_txn *txn = NULL;
+
+	cr_assert_eq(blx_txn_create(&txn), 0);
+	for (size_t i = 0; i < 2; i++) {
+		uint64_t version = 0;
+
+		cr_assert_eq(blx_txn_put_secret(txn, one.client, names[i], value, strlen(value),
+				     ONE_LONG_MS, &version, &one.error),
+			0, "%s", one.error.message);
+		cr_assert_eq(version, expected_version);
+	}
+	return txn;
+}
+
+static int commit(blx_txn *txn)
+{
+	int rv = blx_txn_commit(one.client, txn, NULL, NULL, &one.error);
+
+	blx_txn_free(txn);
+	return rv;
+}
+
+static void assert_stored(const char *name, const char *value)
+{
+	struct blx__secret *secret = stored(name);
+
+	cr_assert_eq(unseal(name, secret->sealed, value, strlen(value)), 0);
+	blx_free(secret);
+}
+
+Test(secret, a_transaction_puts_all_of_its_secrets_or_none, .init = begin, .fini = end)
+{
+	blx_txn *txn;
+
+	use_new_key(0);
+	cr_assert_eq(commit(pair_of("one", 1)), 0, "%s", one.error.message);
+	assert_stored("tls/key", "one");
+
+	txn = pair_of("two", 2);
+	cr_assert_eq(put("tls/key", "other"), 0);
+	cr_assert_eq(commit(txn), BLX_ECONFLICT);
+	assert_stored("tls/cert", "one");
+
+	cr_assert_eq(put("tls/cert", "other"), 0);
+	txn = pair_of("three", 3);
+	use_new_key(2);
+	cr_assert_eq(commit(txn), BLX_ECONFLICT);
+	cr_assert_eq(blx_txn_put_secret(NULL, one.client, "a", "x", 1, 0, NULL, NULL), BLX_EINVAL);
+}
