@@ -55,7 +55,7 @@ foreach name : [
     'restored-failover', 'restored-removal', 'restored-maintenance', 'restored-migration', 'restored-node-record',
     'copies', 'copies-drain', 'copies-each-node', 'copies-failing', 'copies-maintenance', 'copies-ports', 'copies-units',
     'reload', 'reload-crashes', 'reload-key', 'reload-parallel', 'reload-quota', 'reload-revert', 'reload-service',
-    'reload-starting',
+    'reload-starting', 'reload-superseded',
     'inputs', 'rollout', 'templates', 'templates-service',
     'rollout-bad-host', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
     'rollout-cleared', 'rollout-cleared-hosts', 'job-after-definition', 'job-after-single', 'job-after-single-hosts',

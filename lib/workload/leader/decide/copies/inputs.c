@@ -30,6 +30,9 @@
 /* The least time between two versions for puts, so that the copies get passes too. */
 #define VERSIONS_APART_NS BLX__NS_PER_S
 
+/* The most reloads in a row that puts supersede. The next one runs to its end. */
+#define SUPERSEDED_MAX 16
+
 static const char *serial_of(const struct blx__copies *copies)
 {
 	return blx__template_serial_of_contents(&copies->templates[BLX__TARGET]);
@@ -234,8 +237,26 @@ static bool is_due(const struct blx__copies *copies, const struct blx__contents 
 	       (is_bound(copies) || copies->versions[BLX__TARGET]->cause != BLX__CAUSE_ROLLBACK);
 }
 
-/* A rollout that advances ends first, or frequent puts would never reach the last copy. One that
- * has no ready copy may be waiting for this very put. */
+/* Contents that were put one after the other may fit only together, as a certificate and its key
+ * do. So a reload yields to newer contents before its own reach further copies. The numbers count
+ * the versions, because a large record drops some. */
+static bool yields_to_puts(const struct blx__copies *copies)
+{
+	const struct blx__version *target = copies->versions[BLX__TARGET];
+	const struct blx__version *first = target;
+
+	if (!copies->templates[BLX__TARGET].reload || target->cause != BLX__CAUSE_INPUTS) {
+		return false;
+	}
+	while (first > copies->record.versions && first[-1].state == BLX__VERSION_SUPERSEDED) {
+		first--;
+	}
+	return first > copies->record.versions &&
+	       target->version - first[-1].version <= SUPERSEDED_MAX;
+}
+
+/* Any other rollout that advances ends first, or frequent puts would never reach the last copy. One
+ * that has no ready copy may be waiting for this very put. */
 static bool may_add_version(const struct blx__copies *copies)
 {
 	const struct blx__version *target = copies->versions[BLX__TARGET];
@@ -247,7 +268,8 @@ static bool may_add_version(const struct blx__copies *copies)
 	if (target->cause == BLX__CAUSE_INPUTS && age_ns >= 0 && age_ns < VERSIONS_APART_NS) {
 		return false;
 	}
-	if (copies->record.paused || copies->record.waits_for != BLX__WAITS_FOR_NOTHING) {
+	if (copies->record.paused || copies->record.waits_for != BLX__WAITS_FOR_NOTHING ||
+		yields_to_puts(copies)) {
 		return true;
 	}
 	for (size_t i = 0; i < copies->count; i++) {
