@@ -330,6 +330,14 @@ void blx__files_dir_restore(const struct blx__files_dir *dir)
 	remove_dir(dir->draft);
 }
 
+bool blx__files_dir_was_restored(const struct blx__files_dir *dir)
+{
+	char path[sizeof dir->path + sizeof "/" SUM_FILE];
+
+	(void)snprintf(path, sizeof path, "%s/" SUM_FILE, dir->path);
+	return access(path, F_OK) != 0;
+}
+
 void blx__files_dir_remove(const struct blx__files_dir *dir)
 {
 	remove_dir(dir->path);

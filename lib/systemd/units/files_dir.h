@@ -36,6 +36,9 @@ bool blx__files_dir_exists(const struct blx__files_dir *dir);
 /* Returns whether the files in place were made from the same inputs. */
 bool blx__files_dir_has(const struct blx__files_dir *dir, const struct blx__delivery *delivery);
 
+/* Returns whether the last trial has ended with the previous files. */
+bool blx__files_dir_was_restored(const struct blx__files_dir *dir);
+
 /* Writes the draft. owners has an item for each input with options, in their order. After a failure
  * there is no draft. */
 int blx__files_dir_draft(const struct blx__files_dir *dir, const struct blx__delivery *delivery,

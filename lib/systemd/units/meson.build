@@ -11,7 +11,7 @@ if dep_systemd.found()
     'unit_deliver.c', 'unit_inputs.c', 'unit_inputs_settings.c',
     'unit_setup.c', 'unit_steps.c', 'unit_watch.c', 'unit_watch_gate.c', 'unit_watch_report.c')
   units_files += files('allow_list.c', 'unit_keep.c', 'unit_tidy.c')
-  units_files += files('files_dir.c', 'input_secret.c', 'unit_owners.c', 'unit_update.c')
+  units_files += files('files_dir.c', 'input_secret.c', 'reload_proof.c', 'unit_owners.c', 'unit_update.c')
   units_files += files('unit_lacks.c', 'unit_needs.c', 'unit_read_exec.c')
   units_files += files('data_gate.c', 'once.c', 'unit_fence_agent.c')
   units_files += files('unit_note.c', 'unit_remains.c', 'unit_usage.c')

@@ -44,8 +44,10 @@ void blx__doing_read(struct blx__doing *doing,
 
 static bool is_asking(const struct blx__doing *doing)
 {
-	return !doing->is_parked && doing->job == NULL && !doing->gater.reload.is_waiting &&
-	       !doing->reload.is_waiting;
+	bool awaits_daemon = doing->files != NULL && doing->files->is_awaiting && !doing->reading;
+
+	return !awaits_daemon && !doing->is_parked && doing->job == NULL &&
+	       !doing->gater.reload.is_waiting && !doing->reload.is_waiting;
 }
 
 static unsigned count_asking(const struct blx__unit_manager *manager)

@@ -54,8 +54,9 @@ struct blx__unit_exec {
 
 /* What systemd reports of the last run. Times are in us of the monotonic clock; 0: never. */
 struct blx__unit_facts {
-	char result[32]; /* "success"; empty: not a service */
-	char type[16];   /* "simple", "oneshot" */
+	char result[32];  /* "success"; empty: not a service */
+	char type[16];    /* "simple", "oneshot" */
+	int status_errno; /* the last ERRNO= of sd_notify() */
 	struct blx__unit_exit main;
 	uint64_t main_exited;
 	uint64_t tried_at; /* when its last start began */

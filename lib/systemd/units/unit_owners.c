@@ -176,7 +176,9 @@ static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 	}
 	(void)snprintf(doing->files->user, sizeof doing->files->user, "%.*s",
 		BLX__USER_NAME_SIZE - 1, read->facts.exec.user);
-	doing->files->main_pid = status->main_pid;
+	blx__reload_proof_init(&doing->files->proof, status, &read->facts,
+		doing->delivery.reload != NULL ? doing->delivery.reload : "",
+		blx__files_dir_was_restored(&doing->files->dir));
 	doing->files->up_us = read->facts.up_from;
 	search_begin(doing, read->facts.exec.is_user_dynamic);
 }

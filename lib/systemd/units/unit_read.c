@@ -173,6 +173,8 @@ static int take_int(struct blx__unit_read *read, sd_bus_message *m, const char *
 		read->facts.main.code = number;
 	} else if (rv >= 0 && strcmp(key, "ExecMainStatus") == 0) {
 		read->facts.main.status = number;
+	} else if (rv >= 0 && strcmp(key, "StatusErrno") == 0) {
+		read->facts.status_errno = number;
 	}
 	return rv;
 }

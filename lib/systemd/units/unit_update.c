@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Replaces the files of a unit that runs: BLX__UNIT_UPDATE. It writes a draft, has the test judge
- * it, puts it in place on trial, and has the unit reload it. However the operation ends before that
+ * it, puts it in place on trial, has the unit reload it, and waits for the daemon's answer
+ * (units/reload_proof.h). However the operation ends before that
  * has succeeded, blx__doing_files_drop() puts the previous files back.
  */
 #include "systemd/units/unit_update.h"
@@ -17,6 +18,9 @@
 
 /* A program may take this long to install its handlers. */
 #define YOUNG_US UINT64_C(5000000)
+
+/* The pause between two polls for the answer is this, and a tenth of the time so far. */
+#define POLL_MIN_MS 20
 
 /* ---- the signal ----------------------------------------------------------------- */
 
@@ -38,6 +42,11 @@ static bool mask_has(const char *status, const char *field, int signal)
 	return line != NULL && (strtoull(line + strlen(field), NULL, 16) >> (signal - 1) & 1) != 0;
 }
 
+static bool is_young(const struct blx__doing_files *files)
+{
+	return blx__mono_ns(files->bus->env) / 1000 < files->up_us + YOUNG_US;
+}
+
 /* Without a handler, the signal would end the program. A process in sigwait() shows neither a
  * handler nor a blocked signal, so only a young one is spared. */
 static bool is_too_young(const struct blx__doing *doing, int signal)
@@ -46,15 +55,15 @@ static bool is_too_young(const struct blx__doing *doing, int signal)
 	char status[4096];
 	char path[32];
 
-	if (blx__mono_ns(files->bus->env) / 1000 >= files->up_us + YOUNG_US) {
+	if (!is_young(files)) {
 		return false;
 	}
-	(void)snprintf(path, sizeof path, "/proc/%u/status", (unsigned)files->main_pid);
+	(void)snprintf(path, sizeof path, "/proc/%u/status", (unsigned)files->proof.main_pid);
 	blx__kernel_file_read(path, status, sizeof status);
 	return !mask_has(status, "\nSigCgt:", signal) && !mask_has(status, "\nSigBlk:", signal);
 }
 
-/* ---- the steps ------------------------------------------------------------------ */
+/* ---- the answer ----------------------------------------------------------------- */
 
 static void succeed(struct blx__doing *doing)
 {
@@ -62,13 +71,63 @@ static void succeed(struct blx__doing *doing)
 	blx__doing_finish(doing);
 }
 
+static void poll_later(struct blx__doing *doing, uint64_t elapsed_ms)
+{
+	(void)blx__timer_start_ms(
+		doing->files->bus->env, &doing->poll, POLL_MIN_MS + elapsed_ms / 10);
+	blx__doing_yield(doing);
+}
+
+static void on_polled(struct blx__unit_read *read, const blx_unit_status *status)
+{
+	struct blx__doing *doing = read->data;
+	struct blx__doing_files *files = doing->files;
+	uint64_t elapsed_ms = blx__mono_ms(files->bus->env) - files->reloaded_ms;
+	blx_error error = BLX_ERROR_INIT;
+	int rv = status != NULL ? blx__reload_proof_poll(&files->proof, &files->process, status,
+					  &read->facts, elapsed_ms, &error)
+				: blx__error_set(&error, BLX_ECONNECT,
+					  "the state of the unit cannot be read");
+
+	doing->reading = false;
+	if (rv == BLX__RELOAD_PENDING) {
+		poll_later(doing, elapsed_ms);
+	} else if (rv != 0) {
+		blx__doing_fail(doing, rv, "%s", error.message);
+	} else {
+		succeed(doing);
+	}
+}
+
+static void poll_answer(struct blx__doing *doing)
+{
+	blx__reload_process_read(doing->files->proof.main_pid, &doing->files->process);
+	blx__doing_read(doing, on_polled);
+}
+
+/* The daemon has got its signal, or the job of the reload is done. */
+static void await_answer(struct blx__doing *doing)
+{
+	struct blx__doing_files *files = doing->files;
+
+	if (blx__reload_proof_is_possible(&files->proof)) {
+		files->is_awaiting = true;
+		files->reloaded_ms = blx__mono_ms(files->bus->env);
+		poll_later(doing, 0);
+	} else {
+		succeed(doing);
+	}
+}
+
+/* ---- the steps ------------------------------------------------------------------ */
+
 static int on_signalled(sd_bus_message *m, void *data, sd_bus_error *error)
 {
 	(void)error;
 	if (sd_bus_message_is_method_error(m, NULL)) {
 		blx__doing_fail_by(data, sd_bus_message_get_error(m), sd_bus_message_get_errno(m));
 	} else {
-		succeed(data);
+		await_answer(data);
 	}
 	return 0;
 }
@@ -104,12 +163,20 @@ static void reload(struct blx__doing *doing)
 		is_signal ? on_signalled : on_reload_job);
 }
 
+static bool begin_proof(struct blx__doing_files *files, const char *signal)
+{
+	blx__reload_process_read(files->proof.main_pid, &files->process);
+	return blx__reload_proof_begin(&files->proof, &files->process, signal, is_young(files));
+}
+
 static void put_in_place(struct blx__doing *doing)
 {
 	blx_error error = BLX_ERROR_INIT;
 
 	doing->files->is_testing = false;
-	if (blx__files_dir_try(&doing->files->dir, &error) != 0) {
+	if (doing->delivery.reload != NULL && !begin_proof(doing->files, doing->delivery.reload)) {
+		blx__doing_fail(doing, BLX_EBUSY, "it is still loading its previous files");
+	} else if (blx__files_dir_try(&doing->files->dir, &error) != 0) {
 		blx__doing_fail(doing, error.code, "%s", error.message);
 	} else if (doing->delivery.reload != NULL) {
 		reload(doing);
@@ -157,7 +224,7 @@ void blx__doing_update_ended(struct blx__doing *doing, const char *result)
 	char cause[BLX__CHECK_CAUSE_SIZE];
 
 	if (strcmp(result, "done") == 0) {
-		(is_testing ? put_in_place : succeed)(doing);
+		(is_testing ? put_in_place : await_answer)(doing);
 	} else if (strcmp(result, "failed") != 0 && strcmp(result, "timeout") != 0) {
 		blx__doing_fail(doing, BLX_ECANCELED, "a job has ended as \"%.40s\"", result);
 	} else if (is_testing) {
@@ -175,6 +242,10 @@ void blx__doing_update(struct blx__doing *doing)
 	blx_error error = BLX_ERROR_INIT;
 	struct blx__files_dir dir;
 
+	if (doing->files != NULL && doing->files->is_awaiting) {
+		poll_answer(doing);
+		return;
+	}
 	blx__files_dir_init(&dir, manager->owner->run_dir, manager->name, call->unit);
 	blx__files_dir_restore(&dir); /* an earlier process may have ended during a trial */
 	if (blx__delivery_decode(call->setup->inputs, call->setup->inputs_len, &doing->delivery) !=

@@ -5,6 +5,7 @@
 
 #include "core/base/file_form.h"
 #include "systemd/units/files_dir.h"
+#include "systemd/units/reload_proof.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_fence_agent.h"
 
@@ -19,9 +20,12 @@ struct blx__doing_files {
 	void (*next)(struct blx__doing *doing);
 
 	/* Of an update. */
-	uint32_t main_pid;
 	uint64_t up_us; /* when the unit became active */
 	bool is_testing;
+	struct blx__reload_proof proof;
+	struct blx__reload_process process; /* at the last poll of the proof */
+	bool is_awaiting;                   /* the daemon's answer, since reloaded_ms */
+	uint64_t reloaded_ms;
 
 	/* The worker's, while is_searching. Each input with options has an item. */
 	struct blx__work work;

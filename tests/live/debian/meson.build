@@ -29,6 +29,11 @@ if import('fs').is_dir(meson.project_source_root() / 'build-tools' / 'debian')
     depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 400)
   test('live-files', find_program('files.sh'), env: debian_env,
     depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 400)
+  foreach daemon : ['nginx', 'haproxy', 'notify']
+    test('live-rejections-' + daemon, find_program('rejections.sh'), args: daemon, env: fresh_env,
+      depends: [blixard_exe, agentd_exe, helper_exe],
+      suite: daemon == 'nginx' ? ['live'] : ['live', 'all'], timeout: 400)
+  endforeach
   python_env = get_option('b_sanitize') != 'none' ? {} : {
     'WHEEL': python_wheel.full_path(), 'BLIXARD_LIBRARY': link_blixard.full_path()}
   test('live-users', find_program('users.sh'), env: fresh_env + python_env,
