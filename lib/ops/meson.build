@@ -60,7 +60,7 @@ ops_sources += files('apply/apply.c', 'apply/definition.c', 'apply/desired.c', '
   'apply/syntax_format.c', 'apply/names.c', 'apply/syntax_json.c')
 ops_sources += files('apply/file_entry.c', 'apply/run_templates.c')
 ops_sources += files('apply/effects.c', 'apply/files.c', 'apply/nodes.c', 'apply/on.c', 'apply/plan_files.c', 'apply/readiness.c',
-  'apply/readiness_job.c', 'apply/readiness_rollout.c',
+  'apply/readiness_job.c', 'apply/readiness_rollout.c', 'apply/reloads.c',
   'apply/misplaced.c', 'apply/run_act.c', 'apply/run_obstacles.c', 'apply/sources.c', 'apply/wait.c',
   'apply/wait_failures.c', 'apply/wait_reverts.c')
 if dep_yaml.found()

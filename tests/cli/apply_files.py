@@ -264,6 +264,21 @@ class Undone(Applying):
                       self.apply(site % ("two", "true"), "--dry-run", "--strict").err)
         self.assertNotIn("starts no run", self.apply(site % ("two", "sh"), "--dry-run").err)
 
+    def test_a_reload_that_nothing_checks_is_named(self):
+        site = "{files: {conf: {content: %s}}, services: {lb: {reload: true, files: {c: /:files/conf}, %s}}}"
+        note = "lb: nothing checks its reloads"
+        for fields, is_named in (("unit: nginx.service", False),
+                                 ("copies: 2, unit: haproxy.service", False),
+                                 ("command: [/usr/sbin/haproxy, -W], reload_signal: USR2", False),
+                                 ("command: [/bin/app], reload_test: [/bin/app, -t]", False),
+                                 ("unit: nginx.service, reload_signal: USR1", True),
+                                 ("unit: mosquitto.service", True),
+                                 ("copies: 2, command: [/bin/app]", True)):
+            self.assertEqual(note in self.apply(site % ("one", fields), "--dry-run").err, is_named, fields)
+        self.apply(site % ("one", "command: [/bin/app]"))
+        self.assertNotIn(note, self.apply(site % ("one", "command: [/bin/app]")).err)
+        self.assertIn(note, self.apply(site % ("two", "command: [/bin/app]"), "--dry-run", "--strict").err)
+
     def test_the_wait_tells_a_timeout_from_what_cannot_come(self):
         site = "services: {web: {wanted: running, shared: true}, idle: {}}"
         self.assertNotIn("not_ready", self.result(site, "--wait", "--dry-run"))

@@ -5,6 +5,7 @@
 
 #include "core/base/error.h"
 #include "ops/apply/files.h"
+#include "ops/apply/reloads.h"
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
 
@@ -349,6 +350,21 @@ static void note_idle_jobs(struct run *run)
 	}
 }
 
+static void note_reloads(struct run *run, size_t section)
+{
+	const char *name;
+	json_t *entry;
+
+	json_object_foreach(run->desired->entries[section], name, entry)
+	{
+		const char *message = blx__reload_note(&run->plan, section, name);
+
+		if (message != NULL) {
+			note(run, blx__apply_sections[section].kind, name, message);
+		}
+	}
+}
+
 static void note_unchecked(struct run *run, const json_t *answer)
 {
 	long long count = json_integer_value(json_object_get(answer, "unchecked"));
@@ -373,6 +389,8 @@ int blx__run_find_obstacles(struct run *run)
 	run->notes = json_array();
 	run->unasked = json_incref(json_object_get(answer, "unasked"));
 	note_idle_jobs(run);
+	note_reloads(run, SECTION_SERVICES);
+	note_reloads(run, SECTION_DEPLOYMENTS);
 	for (size_t i = 0; i < json_array_size(obstacles); i++) {
 		sort_out(run, json_array_get(obstacles, i), by_name, lists);
 	}
