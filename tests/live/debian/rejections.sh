@@ -30,7 +30,7 @@ prepare_haproxy() {
 	cp -a "$root" "$site/haproxy"
 	on "cp -a haproxy/etc haproxy/usr /; [ ! -d haproxy/lib ] || cp -a haproxy/lib /usr/; ldconfig
 		useradd --system haproxy; mkdir -p /run/haproxy /var/lib/haproxy/dev
-		echo 'EXTRAOPTS=\"-f $files/site.conf\"' >>/etc/default/haproxy"
+		echo 'EXTRAOPTS=\"-S /run/haproxy-master.sock -f $files/site.conf\"' >>/etc/default/haproxy"
 	rejected=('bind 192.0.2.1:81')
 }
 configure_haproxy() {
