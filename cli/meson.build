@@ -12,6 +12,7 @@ cli_verbs = files('acl/acl.c', 'apply/apply.c', 'apply/content.c', 'bench/bench.
   'cluster/cluster.c', 'cluster/cluster_make.c',
   'cluster/status.c', 'config/settings.c', 'debug/debug.c', 'debug/timeline_show.c', 'debug/trace.c',
   'deploy/deploy.c', 'deploy/deploy_status.c',
+  'release/release.c', 'release/release_programs.c',
   'drbd/drbd.c',
   'frame/colour.c', 'frame/command.c', 'frame/ctx.c',
   'frame/ctx_value.c', 'frame/fail.c', 'frame/former.c',

@@ -81,6 +81,20 @@ void regions_print_summary(const struct ctx *ctx, const json_t *status);
 /* Calls blx_region_follow() with the first word; "-" reads it. */
 void regions_follow_source(struct ctx *ctx, uint32_t flags);
 
+/* ---- release ---- */
+
+/* Returns blx_release_list(), which the run owns. NULL: it cannot be read, which fails no verb. */
+const json_t *releases_read(struct ctx *ctx);
+/* Returns one of these releases. NULL: there is none of that number. */
+json_t *release_find(const json_t *releases, long long number);
+/* These set "release" in a status, unless there is none: to this one, and to that of an entry. */
+void release_add(const struct ctx *ctx, json_t *status, const json_t *release);
+void release_add_of(struct ctx *ctx, json_t *status, const char *name);
+/* Returns "7 (as 5) LABEL", or "" for NULL. */
+const char *release_title(const struct ctx *ctx, const json_t *release);
+/* Returns the title, author and time of the release in a status; "": it has none. */
+const char *release_line(const struct ctx *ctx, const json_t *status);
+
 /* ---- shard ---- */
 
 /* With --wait, waits until the shards are settled. */

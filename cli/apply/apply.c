@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* apply: applies the services, VMs and settings in files. dump: prints such a file. */
+/* apply: applies the services, VMs and settings in files. release rollback: applies those of an
+ * earlier release. dump: prints such a file. */
 #include "cli.h"
 #include "quote.h"
 #include "svc/data.h"
@@ -91,12 +92,29 @@ static void print_summary(const json_t *plan)
 	if (count == 0) {
 		printf("no changes\n");
 	} else if (revision != 0) {
-		printf("applied %zu %s %s revision %lld\n", count, changes,
-			transactions == 1 ? "at" : "up to", revision);
+		printf("applied %zu %s ", count, changes);
+		if (status_has(plan, "release")) {
+			out_fill(plan, "as release {release} ");
+		}
+		printf("%s revision %lld\n", transactions == 1 ? "at" : "up to", revision);
 	} else {
 		out_printf("%zu %s, not applied; to apply exactly this, use --plan %s\n", count,
 			changes, status_text(plan, "plan"));
 	}
+}
+
+static void print_target(const json_t *plan)
+{
+	const json_t *rollback = json_object_get(plan, "rollback");
+
+	out_fill(rollback, "rollback to release {to}");
+	if (status_has_text(rollback, "label")) {
+		out_fill(rollback, " ({label})");
+	}
+	if (status_count(rollback, "undone") > 0) {
+		out_fill(rollback, ", which undoes {undone:list}");
+	}
+	printf("\n");
 }
 
 static void print_acts(const struct ctx *ctx, const json_t *plan, const char *key, const char *verb)
@@ -153,10 +171,10 @@ static void print_unlisted(const struct ctx *ctx, const json_t *plan)
 			hint(ctx, "    %s", json_string_value(line));
 		}
 	}
-	FOREACH_VALUE (name, ctx, OPT_FILE) {
+	FOREACH_VALUE (name, ctx, IF_DECLARED(OPT_FILE)) {
 		files = ctx_format(ctx, "%s %s", files, file_word(ctx, name));
 	}
-	for (size_t i = 0; i < ctx->args.words_count; i++) {
+	for (size_t i = 0; !status_has(plan, "rollback") && i < ctx->args.words_count; i++) {
 		files = ctx_format(ctx, "%s %s", files, file_word(ctx, ctx->args.words[i]));
 	}
 	if (has_lines) {
@@ -229,10 +247,16 @@ static void print_plan(const struct ctx *ctx, const json_t *plan)
 	size_t count = json_array_size(changes);
 	size_t unknown = (size_t)status_integer(plan, "changes_unknown");
 	bool has_stopped = applied < count && applied + unknown > 0;
+	/* A rollback has printed its plan before. */
+	bool is_shown = status_has(plan, "rollback") && applied == count &&
+			!opt_flag(&ctx->args, OPT_DRY_RUN);
 	bool leaves_gates = false;
 
+	if (status_has(plan, "rollback") && !is_shown) {
+		print_target(plan);
+	}
 	print_acts(ctx, plan, "stopped", "stop");
-	for (size_t i = 0; i < (has_stopped ? applied : count); i++) {
+	for (size_t i = 0; !is_shown && i < (has_stopped ? applied : count); i++) {
 		leaves_gates |= print_change(json_array_get(changes, i));
 	}
 	print_acts(ctx, plan, "retried", "retry");
@@ -297,8 +321,8 @@ static bool has_error_without_line(const json_t *problems)
 /* Prints the problems, the result if there is one, and the error if it has a code. */
 static int plan_print(const struct ctx *ctx, blx_apply *apply, const blx_error *error)
 {
-	bool is_check = opt_flag(&ctx->args, OPT_CHECK);
-	bool is_strict = opt_flag(&ctx->args, OPT_STRICT);
+	bool is_check = opt_flag(&ctx->args, IF_DECLARED(OPT_CHECK));
+	bool is_strict = opt_flag(&ctx->args, IF_DECLARED(OPT_STRICT));
 	const char *text = blx_apply_result(apply);
 	json_t *result = text != NULL ? json_loads(text, 0, NULL) : NULL;
 	json_t *problems = result != NULL ? json_incref(json_object_get(result, "problems"))
@@ -363,22 +387,14 @@ static void on_progress(const char *status, void *ctx)
 }
 
 /* A signal cancels the run, so that the command can still say which changes are applied. */
-static void run_stoppable(struct ctx *ctx, blx_apply *apply, blx_error *error)
+static void run_stoppable(struct ctx *ctx, blx_apply *apply, blx_apply_opts opts, blx_error *error)
 {
-	struct job job = {.apply = apply,
-		.opts = {sizeof job.opts, .dry_run = opt_flag(&ctx->args, OPT_DRY_RUN),
-			.prune = opt_flag(&ctx->args, OPT_PRUNE),
-			.plan = opt_text(&ctx->args, OPT_PLAN),
-			.atomic = opt_flag(&ctx->args, OPT_ATOMIC),
-			.progress = ctx->json ? NULL : on_progress, .data = ctx}};
+	struct job job = {apply, opts};
 
-	job.opts.flags = (opt_flag(&ctx->args, OPT_RESTART) ? BLX_APPLY_RESTART : 0) |
-			 (opt_flag(&ctx->args, OPT_STOP) ? BLX_APPLY_STOP : 0) |
-			 (opt_flag(&ctx->args, OPT_RETRY) ? BLX_APPLY_RETRY : 0);
-	ctx_restart(ctx);
-	ctx_connect_stoppable(ctx);
+	job.opts.progress = ctx->json ? NULL : on_progress;
+	job.opts.data = ctx;
 	job.opts.timeout_ms = ctx_left_ms(ctx);
-	if (opt_flag(&ctx->args, OPT_STOP)) {
+	if ((opts.flags & BLX_APPLY_STOP) != 0) {
 		progress_begin(ctx);
 	}
 	(void)stopper_run(ctx->client, job_run, &job, error);
@@ -460,8 +476,19 @@ static int wait_print(struct ctx *ctx, blx_apply *apply, blx_error *error)
 	}
 	print_notes_from(ctx, result, noted);
 	if (error->code == BLX_EFAILED) {
-		hint(ctx, "blixard: apply: the files are applied, but not all is ready");
+		hint(ctx, "blixard: %s applied, but not all is ready",
+			status_has(result, "rollback") ? "release rollback: it is"
+						       : "apply: the files are");
+		if (status_integer(result, "release") > 1 && !status_has(result, "rollback")) {
+			hint_fill(ctx, result,
+				"to undo release {release}: blixard release rollback --wait");
+		}
 		return EXIT_FAILED;
+	}
+	if (error->code == BLX_ECANCELED) {
+		hint(ctx, "blixard: only the wait has ended; the changes are applied, and their "
+			  "rollout "
+			  "continues");
 	}
 	if (error->code == 0 && progress_has_cause()) {
 		hint(ctx, "all is ready");
@@ -469,9 +496,43 @@ static int wait_print(struct ctx *ctx, blx_apply *apply, blx_error *error)
 	return error->code != 0 ? fail(ctx, error) : rv;
 }
 
-static void check_usage(const struct ctx *ctx)
+/* Prints the result of a run or a check, waits if that is asked for, and returns the exit code. */
+static int conclude(struct ctx *ctx, blx_apply *apply, blx_error *error)
+{
+	bool waits = error->code == 0 && opt_flag(&ctx->args, OPT_WAIT) &&
+		     !opt_flag(&ctx->args, IF_DECLARED(OPT_CHECK)) &&
+		     !opt_flag(&ctx->args, OPT_DRY_RUN);
+	int rv = waits ? wait_print(ctx, apply, error) : plan_print(ctx, apply, error);
+
+	return error->code == BLX_ECANCELED && stopper_signal() != 0
+		       ? EXIT_BY_SIGNAL + stopper_signal()
+		       : rv;
+}
+
+static const char *arg_plan(const struct ctx *ctx)
 {
 	const char *plan = opt_text(&ctx->args, OPT_PLAN);
+
+	REFUSE_IF(ctx, plan != NULL && strlen(plan) != BLX_APPLY_PLAN_SIZE - 1,
+		"--plan \"%.40s\": must be an id that --dry-run prints", plan);
+	return plan;
+}
+
+static blx_apply_opts opts_of_files(const struct ctx *ctx)
+{
+	return (blx_apply_opts){sizeof(blx_apply_opts),
+		.dry_run = opt_flag(&ctx->args, OPT_DRY_RUN),
+		.prune = opt_flag(&ctx->args, OPT_PRUNE), .plan = arg_plan(ctx),
+		.atomic = opt_flag(&ctx->args, OPT_ATOMIC),
+		.flags = (opt_flag(&ctx->args, OPT_RESTART) ? BLX_APPLY_RESTART : 0) |
+			 (opt_flag(&ctx->args, OPT_STOP) ? BLX_APPLY_STOP : 0) |
+			 (opt_flag(&ctx->args, OPT_RETRY) ? BLX_APPLY_RETRY : 0),
+		.label = opt_text(&ctx->args, OPT_LABEL)};
+}
+
+static void check_usage(const struct ctx *ctx)
+{
+	const char *plan = arg_plan(ctx);
 	bool is_check = opt_flag(&ctx->args, OPT_CHECK);
 
 	REFUSE_IF(ctx, !opt_flag(&ctx->args, OPT_FILE) && ctx->args.words_count == 0,
@@ -483,15 +544,12 @@ static void check_usage(const struct ctx *ctx)
 		"--strict needs --check or --dry-run");
 	REFUSE_IF(ctx, opt_flag(&ctx->args, OPT_STOP) && !opt_flag(&ctx->args, OPT_PRUNE),
 		"--stop needs --prune");
-	REFUSE_IF(ctx, plan != NULL && strlen(plan) != BLX_APPLY_PLAN_SIZE - 1,
-		"--plan \"%.40s\": must be an id that --dry-run prints", plan);
 }
 
 VERB(apply, VERB_MEMBER | VERB_LONG)
 {
 	blx_error error = BLX_ERROR_INIT;
 	blx_apply *apply = NULL;
-	int rv;
 
 	check_usage(ctx);
 	must(ctx, blx_apply_create("{}", 2, &apply, ctx->error));
@@ -505,17 +563,55 @@ VERB(apply, VERB_MEMBER | VERB_LONG)
 	if (opt_flag(&ctx->args, OPT_CHECK)) {
 		(void)blx_apply_check(apply, &error);
 	} else if (error.code == 0) {
-		run_stoppable(ctx, apply, &error);
+		ctx_restart(ctx);
+		ctx_connect_stoppable(ctx);
+		run_stoppable(ctx, apply, opts_of_files(ctx), &error);
 	}
-	if (error.code == 0 && opt_flag(&ctx->args, OPT_WAIT) && !opt_flag(&ctx->args, OPT_CHECK) &&
-		!opt_flag(&ctx->args, OPT_DRY_RUN)) {
-		rv = wait_print(ctx, apply, &error);
-	} else {
-		rv = plan_print(ctx, apply, &error);
+	return conclude(ctx, apply, &error);
+}
+
+/* Prints the plan of a rollback before anything changes. Returns its id; NULL: see error. */
+static const char *preview(struct ctx *ctx, blx_apply *apply, blx_apply_opts opts, blx_error *error)
+{
+	const json_t *plan;
+
+	opts.dry_run = 1;
+	run_stoppable(ctx, apply, opts, error);
+	if (error->code != 0) {
+		return NULL;
 	}
-	return error.code == BLX_ECANCELED && stopper_signal() != 0
-		       ? EXIT_BY_SIGNAL + stopper_signal()
-		       : rv;
+	plan = KEEP(ctx, json_loads(blx_apply_result(apply), 0, NULL));
+	must_have_memory(ctx, plan != NULL, "roll back");
+	print_target(plan);
+	FOREACH_ITEM (change, json_object_get(plan, "changes")) {
+		(void)print_change(change);
+	}
+	(void)fflush(stdout);
+	return status_text(plan, "plan");
+}
+
+VERB(release_rollback, VERB_MEMBER | VERB_LONG)
+{
+	blx_apply_opts opts = {sizeof opts, .dry_run = opt_flag(&ctx->args, OPT_DRY_RUN),
+		.plan = arg_plan(ctx), .flags = BLX_APPLY_RESTART | BLX_APPLY_STOP};
+	int64_t to = opt_flag(&ctx->args, OPT_TO)
+			     ? (int64_t)arg_number(ctx, OPT_TO, 0, INT64_MAX, 0)
+			     : BLX_RELEASE_PREVIOUS;
+	blx_error error = BLX_ERROR_INIT;
+	blx_apply *apply = NULL;
+
+	must(ctx, blx_apply_create("{}", 2, &apply, ctx->error));
+	KEEP(ctx, apply);
+	ctx_connect_stoppable(ctx);
+	must(ctx, blx_apply_add_rollback(apply, ctx->client, arg_word(ctx, 0, NULL), to,
+			  ctx_left_ms(ctx), ctx->error));
+	if (!opts.dry_run && !ctx->json) {
+		opts.plan = preview(ctx, apply, opts, &error);
+	}
+	if (error.code == 0) {
+		run_stoppable(ctx, apply, opts, &error);
+	}
+	return conclude(ctx, apply, &error);
 }
 
 VERB(dump, VERB_CONNECTED)

@@ -92,6 +92,7 @@ static void print_status(const struct ctx *ctx, const json_t *status)
 	struct out_table table = {.columns = 2};
 
 	out_table_add_field(&table, "rollout", rollout_of(status));
+	out_table_add_field(&table, "release", release_line(ctx, status));
 	out_table_add_fields(&table, status, figures);
 	out_table_add_field(&table, "verdict", deployment_verdict(status));
 	out_table_add_fields(&table, status, causes);
@@ -111,8 +112,10 @@ VERB(deploy_status, VERB_CONNECTED)
 {
 	struct stale stale;
 	json_t *status = read_status(ctx, &stale);
-	int rv = out_show(ctx, stale_add(ctx, &stale, status), print_status);
+	int rv;
 
+	release_add_of(ctx, KEEP(ctx, status), ctx->args.words[0]);
+	rv = out_show(ctx, stale_add(ctx, &stale, json_incref(status)), print_status);
 	if (!status_flag(status, "settled") || status_has_text(status, "failure")) {
 		quote_failure(ctx, ctx->args.words[0]);
 	}
@@ -152,11 +155,12 @@ const char *version_changes(const struct ctx *ctx, const json_t *version, const 
 static void print_history(const struct ctx *ctx, const json_t *root)
 {
 	struct out_table table =
-		out_table_of("VERSION", "CREATED", "CAUSE", "STATE", "CHANGED", NULL);
+		out_table_of("VERSION", "CREATED", "CAUSE", "STATE", "CHANGED", "RELEASE", NULL);
 	const json_t *versions = json_object_get(root, "versions");
 	const json_t *before = NULL;
 	const char *gap = "\n";
 
+	table.hides_last = true;
 	FOREACH_ITEM (version, versions) {
 		out_table_fill(&table, version, "version");
 		out_table_fill(&table, version, "{created_at}");
@@ -164,6 +168,8 @@ static void print_history(const struct ctx *ctx, const json_t *root)
 			status_integer(version, "from") != 0 ? "{cause} (as {from})" : "{cause}");
 		out_table_fill(&table, version, "state");
 		out_table_add(&table, version_changes(ctx, version, before));
+		out_table_add(&table, release_title(ctx, json_object_get(version, "release")));
+		table.hides_last = table.hides_last && !status_has(version, "release");
 		before = version;
 	}
 	out_table_print(&table);
@@ -180,6 +186,15 @@ VERB(deploy_history, VERB_CONNECTED)
 {
 	struct stale stale;
 	json_t *versions = json_object_get(KEEP(ctx, read_status(ctx, &stale)), "versions");
+	const json_t *releases = releases_read(ctx);
+	const json_t *numbers = json_object_get(
+		json_object_get(json_object_get(releases, "entries"), ctx->args.words[0]),
+		"versions");
 
+	FOREACH_ITEM (version, versions) {
+		release_add(ctx, version,
+			release_find(releases,
+				status_integer(numbers, ctx_fill(ctx, version, "{version}"))));
+	}
 	return out_show(ctx, json_pack("{s:O}", "versions", versions), print_history);
 }

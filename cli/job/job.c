@@ -198,6 +198,7 @@ static void print_job(const struct ctx *ctx, const json_t *job)
 		(void)blx_format_quantity(
 			(uint64_t)status_integer(job, "timeout"), BLX_QUANTITY_DURATION, timeout);
 	}
+	out_table_add_field(&table, "release", release_line(ctx, job));
 	out_table_add_field(&table, "calendar", status_text(job, "calendar"));
 	out_table_add_field(&table, "next", next_of(job));
 	out_table_add_field(&table, "timeout", timeout);
@@ -218,8 +219,11 @@ static void print_job(const struct ctx *ctx, const json_t *job)
 
 VERB(job_status, VERB_CONNECTED)
 {
-	int rv = out_show(ctx, job_read(ctx), print_job);
+	json_t *job = KEEP(ctx, job_read(ctx));
+	int rv;
 
+	release_add_of(ctx, job, ctx->args.words[0]);
+	rv = out_show(ctx, json_incref(job), print_job);
 	quote_failure(ctx, ctx->args.words[0]);
 	return rv;
 }

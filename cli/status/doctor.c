@@ -74,7 +74,7 @@ VERB(doctor, VERB_CONNECTED)
 	return is_well ? rv : EXIT_FAILED;
 }
 
-static void print_totals(const json_t *overview)
+static void print_totals(const struct ctx *ctx, const json_t *overview)
 {
 	const json_t *services = json_object_get(overview, "services");
 
@@ -88,12 +88,17 @@ static void print_totals(const json_t *overview)
 			"\nservices  {defined} defined, {wanted:f0} wanted, {running:f0} "
 			"running, {migrating:f0} migrating, {ready:f0} ready");
 	}
+	if (status_has(overview, "release")) {
+		printf("\nrelease   ");
+		out_text(stdout, release_line(ctx, overview));
+	}
 	printf("\n\n");
 }
 
 VERB(status, VERB_MEMBER)
 {
 	json_t *members = NULL;
+	const json_t *releases;
 	json_t *overview;
 
 	if (ctx->args.words_count > 0) {
@@ -102,11 +107,13 @@ VERB(status, VERB_MEMBER)
 	REFUSE_IF(ctx, opt_flag(&ctx->args, OPT_CONSISTENT), "--consistent needs NAME");
 	ctx_connect(ctx);
 	overview = overview_get(ctx, 0, ctx->json ? NULL : &members);
+	releases = json_object_get(releases_read(ctx), "releases");
+	release_add(ctx, overview, json_array_get(releases, json_array_size(releases) - 1));
 	if (ctx->json) {
 		return out_json(ctx, json_incref(overview));
 	}
 	print_findings(json_object_get(overview, "findings"), SHOWN_MAX, false);
-	print_totals(overview);
+	print_totals(ctx, overview);
 	board_print_rows(stdout, members);
 	status_print_stalls(ctx, overview);
 	return EXIT_OK;

@@ -309,6 +309,7 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	if (!record_is_driven(status_text(root, "manager"))) {
 		out_table_add_field(&table, "unit", status_text(root, "unit"));
 	}
+	out_table_add_field(&table, "release", release_line(ctx, root));
 	out_table_add_field(&table, "user", user_of(ctx, root));
 	out_table_add_fields(&table, root, ownership);
 	out_table_add_field(&table, "assigned ports", assigned_ports_of(ctx, root));
@@ -349,6 +350,7 @@ VERB(svc_status, VERB_MEMBER)
 	int rv;
 
 	unfenceable_add(ctx, ctx->args.words[0], root);
+	release_add_of(ctx, root, ctx->args.words[0]);
 	if (json_object_get(root, "stale") == NULL) {
 		awaited_add(ctx, ctx->args.words[0], root);
 	}

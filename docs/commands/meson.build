@@ -2,7 +2,7 @@
 # In the order of the help.
 command_pages = files('node.md', 'bench.md', 'check.md', 'status.md', 'doctor.md', 'top.md',
   'ls.md', 'start.md', 'stop.md', 'restart.md',
-  'metrics.md', 'health.md', 'kv.md', 'shard.md', 'region.md', 'config.md', 'apply.md', 'dump.md',
+  'metrics.md', 'health.md', 'kv.md', 'shard.md', 'region.md', 'config.md', 'apply.md', 'release.md', 'dump.md',
   'acl.md', 'lease.md', 'lock.md', 'elect.md', 'view.md', 'svc.md', 'deploy.md', 'job.md',
   'place.md', 'reservation.md', 'vm.md', 'secret.md', 'pool.md', 'vm-runner.md', 'migrate.md',
   'failover.md', 'guard.md', 'gate.md', 'drbd.md', 'sql.md', 'watch.md', 'trigger.md', 'events.md', 'why.md', 'logs.md', 'exec.md',

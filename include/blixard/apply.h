@@ -8,6 +8,7 @@
 
 #include <blixard/client.h>
 #include <blixard/error.h>
+#include <blixard/store.h>
 
 #include <stddef.h>
 #include <stdint.h>
@@ -42,6 +43,30 @@ BLX_API int blx_apply_add_path(blx_apply *apply, const char *path, blx_error *er
  * warning. */
 BLX_API int blx_apply_add_cluster(
 	blx_apply *apply, blx_client *client, uint32_t timeout_ms, blx_error *error);
+
+#define BLX_RELEASES_KEPT    10
+#define BLX_RELEASE_PREVIOUS (-1)
+
+/*
+ * Adds the services, deployments, jobs and files that the releases after number "to" have changed,
+ * as they were in that release. A run then rolls them back, and removes those that are newer; give
+ * it BLX_APPLY_RESTART and BLX_APPLY_STOP. It starts no job. What has data, and each VM, node and
+ * setting, stays as it is, with a warning. apply must be empty.
+ *
+ * BLX_RELEASE_PREVIOUS is the last release that differs from the latest one and has not failed.
+ * With name, only the releases count that have changed that service, deployment or job; it may be
+ * NULL. timeout_ms limits each read; 0 is the default.
+ *
+ * BLX_ENOENT: there is no such release, or it is no longer kept. BLX_EINVAL also: the latest
+ * release is a rollback, so "to" must be a number. A run has BLX_ECONFLICT after a further release.
+ */
+BLX_API int blx_apply_add_rollback(blx_apply *apply, blx_client *client, const char *name,
+	int64_t to, uint32_t timeout_ms, blx_error *error);
+
+/* Describes the last BLX_RELEASES_KEPT releases, as far as the client may read their entries:
+ * docs/schema/release-ls.json. opts may be NULL. Free *ret_json with blx_free(). */
+BLX_API int blx_release_list(
+	blx_client *client, const blx_read_opts *opts, char **ret_json, blx_error *error);
 
 enum blx_apply_syntax { BLX_APPLY_YAML = 0, BLX_APPLY_JSON = 1 };
 
@@ -80,11 +105,12 @@ typedef struct blx_apply_opts {
 	uint64_t flags;      /* enum blx_apply_flags */
 	blx_apply_progress_cb progress; /* called on the calling thread; may be NULL */
 	void *data;
+	const char *label; /* of the release, such as a commit: 1 to 100 bytes; may be NULL */
 } blx_apply_opts;
 
 #define BLX_APPLY_OPTS_INIT                                                                        \
 	{                                                                                          \
-		sizeof(blx_apply_opts), 0, 0, 0, NULL, 0, 0, NULL, NULL                            \
+		sizeof(blx_apply_opts), 0, 0, 0, NULL, 0, 0, NULL, NULL, NULL                      \
 	}
 BLX_API void blx_apply_opts_init(blx_apply_opts *opts);
 #define blx_apply_opts_init(opts) BLX_GROWN_INIT(blx_apply_opts, BLX_APPLY_OPTS_INIT, opts)
@@ -92,6 +118,9 @@ BLX_API void blx_apply_opts_init(blx_apply_opts *opts);
 /*
  * Compares the files with the cluster, and writes the difference. The call is idempotent, and does
  * not wait for services to start; blx_apply_wait() does. opts may be NULL.
+ *
+ * From cluster version 7 on, a run that changes something makes a release, whose number is in the
+ * result. If the client lacks a right for that, the run only warns.
  *
  * A difference that fits one transaction is written whole or not at all. A larger one is checked
  * whole, and then written in several transactions, with each service, VM and setting in one of

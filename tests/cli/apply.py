@@ -423,7 +423,7 @@ class Many(Applying):
 
     def meddled(self, meddle):
         """A relay holds the commit of the last transaction back, and drops it if the command has
-        ended meanwhile. The probe of that transaction comes first."""
+        ended meanwhile. The probe of that transaction and the release come first."""
         (self.dir / "file").write_text(services(700))
         (self.dir / "relay").unlink(missing_ok=True)
 
@@ -432,7 +432,7 @@ class Many(Applying):
             with contextlib.suppress(ConnectionError):
                 while data := source.recv(1 << 20):
                     seen += data
-                    if meddle and seen.count(b"marker699.") == 2:
+                    if meddle and seen.count(b"marker699.") == 3:
                         meddle(run)
                         meddle = None
                         if run.returncode is not None:

@@ -33,6 +33,8 @@ if dep_yaml.found()
     args: ['-B', files('apply.py'), blixard_exe], suite: 'cli', timeout: 300)
   test('cli-apply-files', find_program('python3'),
     args: ['-B', files('apply_files.py'), blixard_exe], suite: 'cli', timeout: 300)
+  test('cli-releases', find_program('python3'),
+    args: ['-B', files('releases.py'), blixard_exe], suite: 'cli', timeout: 300)
   test('cli-mistakes', find_program('python3'),
     args: ['-B', files('mistakes.py'), blixard_exe], suite: 'cli', timeout: 300)
   test('cli-data', find_program('python3'),

@@ -498,6 +498,13 @@ def of_others():
     json_run("apply", "-f", "-", "--dry-run", stdin=desired)
     text_run("apply", "-f", "-", "--dry-run", stdin=desired)
     json_run("apply", "-", "--check", stdin=desired)
+    for cpu in 1, 2:
+        json_run("apply", "-", "--label", "v\u202e", stdin=json.dumps({"services": {"released": {"cpu": cpu}}}).encode())
+    both("release", "ls")
+    both("release", "programs")
+    both("release", "rollback", "--dry-run")
+    json_run("release", "rollback", "released", "--to", "1")
+    both("status", "released", code=None)
     json_run("dump")
     both("node", "run", "--data-dir", f"{DIR}/none{ESC}", code=4, lines=0)
     both("gate", f"{ESC}.service", "--run-dir", f"{DIR}/none{ESC}", code=1, lines=0)

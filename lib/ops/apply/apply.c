@@ -131,6 +131,59 @@ int blx_apply_add_cluster(
 	return rv;
 }
 
+static bool apply_is_empty(const blx_apply *apply)
+{
+	for (size_t i = 0; i < SECTIONS; i++) {
+		if (apply->desired.entries[i] != NULL) {
+			return false;
+		}
+	}
+	return apply->desired.rollback == NULL;
+}
+
+int blx_apply_add_rollback(blx_apply *apply, blx_client *client, const char *name, int64_t to,
+	uint32_t timeout_ms, blx_error *error)
+{
+	BLX__ENTER_WRITE(error);
+	BLX__JSON_LOCALE;
+
+	blx_read_opts opts = {
+		sizeof opts, .timeout_ms = timeout_ms, .consistency = BLX_READ_LINEARIZABLE};
+	struct releases releases = {0};
+	int rv;
+
+	if (apply == NULL || client == NULL || !apply_is_empty(apply) ||
+		to < BLX_RELEASE_PREVIOUS) {
+		return apply_refuse(error, BLX_EINVAL,
+			"a rollback needs an empty apply, a client, and the number of a release");
+	}
+	apply->has_grown = true;
+	rv = blx__releases_read(
+		&releases, client, &opts, 1U << SIDE_BEFORE | 1U << SIDE_AFTER, error);
+	rv = rv != 0 ? rv : blx__rollback_add(&apply->desired, &releases, name, to, error);
+	blx__releases_finish(&releases);
+	return rv;
+}
+
+int blx_release_list(
+	blx_client *client, const blx_read_opts *opts, char **ret_json, blx_error *error)
+{
+	BLX__ENTER(error);
+	BLX__JSON_LOCALE;
+
+	blx_read_opts taken;
+
+	if (client == NULL || ret_json == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "list releases: client and ret_json must not be NULL");
+	}
+	if (BLX__OPTS(&taken, opts, BLX_READ_OPTS_INIT, error) != 0) {
+		return BLX_EINVAL;
+	}
+	taken.size = sizeof taken;
+	return blx__releases_list(client, &taken, ret_json, error);
+}
+
 int blx_apply_create(const void *text, size_t len, blx_apply **ret_apply, blx_error *error)
 {
 	BLX__ENTER(error);
@@ -324,6 +377,19 @@ int blx_apply_check(blx_apply *apply, blx_error *error)
 		       : rv;
 }
 
+static bool is_label(const char *label)
+{
+	size_t len = strlen(label);
+	json_t *string = len > 0 && len <= RELEASE_LABEL_MAX ? json_string(label) : NULL;
+	bool is = string != NULL;
+
+	json_decref(string);
+	for (size_t i = 0; is && i < len; i++) {
+		is = (unsigned char)label[i] >= ' ' && label[i] != 0x7f;
+	}
+	return is;
+}
+
 int blx_apply_run(
 	blx_client *client, blx_apply *apply, const blx_apply_opts *opts, blx_error *error)
 {
@@ -341,6 +407,13 @@ int blx_apply_run(
 	}
 	if (taken.plan != NULL && strlen(taken.plan) != PLAN_ID_SIZE - 1) {
 		return apply_refuse(error, BLX_EINVAL, "plan must be the id of an earlier result");
+	}
+	if (taken.label != NULL && !is_label(taken.label)) {
+		return apply_refuse(error, BLX_EINVAL,
+			"the label must be a line of 1 to 100 bytes in UTF-8, such as a commit");
+	}
+	if (taken.prune && apply->desired.rollback != NULL) {
+		return apply_refuse(error, BLX_EINVAL, "a rollback cannot prune");
 	}
 	if ((taken.flags & ~(uint64_t)(BLX_APPLY_RESTART | BLX_APPLY_STOP | BLX_APPLY_RETRY)) !=
 		0) {

@@ -58,6 +58,7 @@ char *blx__copies_definition(const json_t *value)
 	char *text;
 
 	(void)json_object_del(fields, "restart");
+	(void)json_object_del(fields, "reloaded");
 	for (size_t i = 0; rv == 0 && i < sizeof names / sizeof names[0]; i++) {
 		json_t *field = json_object_get(record, names[i]);
 

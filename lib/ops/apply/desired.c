@@ -448,8 +448,10 @@ void blx__desired_finish(struct desired *desired)
 {
 	for (size_t i = 0; i < SECTIONS; i++) {
 		json_decref(desired->entries[i]);
+		json_decref(desired->removed[i]);
 		json_decref(desired->shapes[i]);
 	}
+	json_decref(desired->rollback);
 	json_decref(desired->left_out);
 	json_decref(desired->packages);
 	blx__problems_finish(&desired->problems);

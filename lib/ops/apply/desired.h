@@ -52,6 +52,10 @@ struct desired {
 	 * that does not exist; the entry then has a stand-in for it.
 	 */
 	json_t *entries[SECTIONS];
+	/* Of a rollback: the sets of the names to remove, and {"to", "label", "undone", "latest"},
+	 * perhaps with "name". NULL otherwise. */
+	json_t *removed[SECTIONS];
+	json_t *rollback;
 	json_t *shapes[SECTIONS]; /* of blx__shape_create(), once needed */
 	json_t *left_out;         /* what the cluster has and no entry can express; NULL: nothing */
 	json_t *packages; /* by the path of a program: its "sha256" and "bytes"; may be NULL */

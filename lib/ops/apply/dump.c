@@ -184,6 +184,17 @@ static int dump_add_one(struct desired *desired, const struct stored *stored,
 	return entry != NULL ? json_object_set_new(entries, name, entry) : rv;
 }
 
+int blx__dump_add_entry(
+	struct desired *desired, const struct stored *stored, size_t section, const char *name)
+{
+	json_t *value = json_object_get(json_object_get(stored->values[section], name), "value");
+
+	return value != NULL && dump_add_one(desired, stored, &blx__apply_sections[section], name,
+					value) != 0
+		       ? -1
+		       : 0;
+}
+
 void blx__dump_add(struct desired *desired, const struct stored *stored)
 {
 	int rv = blx__nodes_dump(desired, stored);

@@ -9,6 +9,10 @@
  * a file cannot repeat. Errors are only reported, in desired->problems. */
 void blx__dump_add(struct desired *desired, const struct stored *stored);
 
+/* Does that for one name, which need not be stored. Returns -1 if out of memory. */
+int blx__dump_add_entry(
+	struct desired *desired, const struct stored *stored, size_t section, const char *name);
+
 /* Returns the entries as a document: sorted, with units, and without fields that have their
  * default. is_for_people: with "auto" for a port, and mappings for the options of files; otherwise
  * these fields have the one type that programs expect. NULL: out of memory. */

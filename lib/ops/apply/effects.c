@@ -243,7 +243,7 @@ static bool job_is_awaited(const struct search *search, const char *name)
 			"value"),
 		0, NULL);
 	bool is = given != NULL && blx__field_is(given, "calendar", "") &&
-		  !blx__job_takes_args(given);
+		  !blx__job_takes_args(given) && !json_is_false(json_object_get(given, "run"));
 
 	json_decref(given);
 	return is;

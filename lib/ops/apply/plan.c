@@ -161,6 +161,11 @@ bool blx__plan_prunes(const struct plan *plan, size_t section, const char *name)
 	const json_t *entries = plan->desired->entries[section];
 	const json_t *stored = json_object_get(plan->stored->values[section], name);
 
+	/* A rollback leaves a file to the entries that it does not return. */
+	if (json_object_get(plan->desired->removed[section], name) != NULL) {
+		return stored != NULL &&
+		       (section != SECTION_FILES || json_object_get(plan->users, name) == NULL);
+	}
 	return plan->prunes && entries != NULL && stored != NULL &&
 	       json_object_get(entries, name) == NULL && !is_spared(section, name) &&
 	       !is_out_of_scope(plan, section, json_object_get(stored, "value"));
@@ -200,8 +205,8 @@ static void plan_removals(struct plan *plan, size_t index, struct problems *prob
 
 	/* A new entry would have to be pruned as well. A client without deployments may lack the
 	 * right to count them. Files are no children, but a tree. */
-	if ((section->record < 0 || !plan->is_sharded) && !plan->is_uncounted[index] &&
-		!blx__section_has_files(section) &&
+	if (plan->prunes && (section->record < 0 || !plan->is_sharded) &&
+		!plan->is_uncounted[index] && !blx__section_has_files(section) &&
 		(!blx__section_has_copies(section) || json_object_size(stored) > 0) &&
 		json_object_size(stored) <= BLX_TXN_OPS_MAX) {
 		(void)blx_txn_if_children(plan->whole, section->directory, BLX_COMPARE_EQUAL,
@@ -228,7 +233,7 @@ static void plan_section(struct plan *plan, size_t index, struct problems *probl
 		(void)blx__problems_no_memory(problems);
 		return;
 	}
-	if (entries != NULL && plan->prunes) {
+	if (entries != NULL && (plan->prunes || plan->desired->removed[index] != NULL)) {
 		plan_removals(plan, index, problems);
 	}
 	for (size_t i = 0; names[i] != NULL; i++) {
@@ -299,7 +304,7 @@ int blx__plan_make(struct plan *plan, struct problems *problems)
 	}
 	all.end = plan->count;
 	blx__plan_fit(plan, &all);
-	if (plan->count == 0 || all.end < plan->count || txn_end(plan->whole, plan->steps) != 0) {
+	if (plan->count == 0 || all.end < plan->count) {
 		blx_txn_free(plan->whole);
 		plan->whole = NULL;
 	}
@@ -309,6 +314,11 @@ int blx__plan_make(struct plan *plan, struct problems *problems)
 		(void)blx__problems_no_memory(problems);
 	}
 	return problems->first.code;
+}
+
+bool blx__plan_end_whole(struct plan *plan)
+{
+	return plan->whole != NULL && txn_end(plan->whole, plan->steps) == 0;
 }
 
 void blx__plan_finish(struct plan *plan)

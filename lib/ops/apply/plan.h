@@ -39,8 +39,8 @@ struct plan {
 	 * NULL: the files lack that section. */
 	json_t *users;
 	json_t *stops; /* owned: the {"kind", "name"} that must stop before the first step */
-	/* Owned. All steps, guarded by all that the plan has read; if a guard fails, it takes its
-	 * else-branch. NULL: one transaction cannot hold that. */
+	/* Owned. All steps, guarded by all that the plan has read. NULL: they have too many bytes
+	 * or lines for one transaction. */
 	blx_txn *whole;
 	char id[PLAN_ID_SIZE]; /* a hash of the changes */
 };
@@ -48,6 +48,9 @@ struct plan {
 /* Fills a plan that has its input. Reports each entry that cannot be planned, leaves it out, and
  * returns the first such code. BLX_ECONFLICT: the state of a service or VM forbids its change. */
 int blx__plan_make(struct plan *plan, struct problems *problems);
+/* Gives plan->whole the else-branch that it takes if a guard fails. False: there is no such
+ * transaction, or it has too many lines. */
+bool blx__plan_end_whole(struct plan *plan);
 /* Frees all but the input. */
 void blx__plan_finish(struct plan *plan);
 

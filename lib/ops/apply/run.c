@@ -11,7 +11,9 @@
 
 /* Members write the state of a service into its record, which fails a guard but changes no plan. */
 #define TRIES_MAX 16
-#define TRY_AGAIN 1
+
+/* Runs that compete for the number of a release all progress, so they may try more often. */
+#define OVERTAKEN_MAX 256
 
 static int run_refuse(const struct run *run, int code, const char *why)
 {
@@ -232,9 +234,17 @@ static int run_explain(struct run *run, int code)
 static int run_commit_one(struct run *run)
 {
 	struct batch all = {.end = run->plan.count};
-	int rv = run->plan.whole != NULL ? run_commit(run, run->plan.whole, all.end)
-					 : run_commit_batch(run, &all);
+	int rv;
 
+	if (blx__plan_end_whole(&run->plan)) {
+		rv = run_commit(run, run->plan.whole, all.end);
+	} else {
+		rv = run->release.place == RELEASE_WITH_PLAN ? BLX_ETOOBIG
+							     : run_commit_batch(run, &all);
+	}
+	if (run->unknown == 0 && blx__run_retries_release(run, rv)) {
+		return TRY_AGAIN;
+	}
 	return rv < 0 ? run_explain(run, rv) : rv;
 }
 
@@ -324,6 +334,10 @@ static int run_attempt(struct run *run)
 		return rv == 0 ? TRY_AGAIN : rv; /* the next plan has the records as they are now */
 	}
 	memcpy(run->id, run->plan.id, PLAN_ID_SIZE);
+	rv = blx__run_prepare_release(run);
+	if (rv != 0) {
+		return rv;
+	}
 	return batches == 1 ? run_commit_one(run) : run_commit_many(run);
 }
 
@@ -361,8 +375,14 @@ int blx__run(struct run *run)
 	int rv = TRY_AGAIN;
 
 	(void)snprintf(run->id, sizeof run->id, "%s", run->opts.plan != NULL ? run->opts.plan : "");
-	for (int tries = 0; rv == TRY_AGAIN && tries < TRIES_MAX; tries++) {
+	for (int tries = 0; rv == TRY_AGAIN && tries < TRIES_MAX + run->release.overtaken &&
+			    run->release.overtaken < OVERTAKEN_MAX;
+		tries++) {
 		rv = run_attempt(run);
+	}
+	blx__run_conclude_release(run);
+	if (run->applied > 0 && run->desired->rollback != NULL) {
+		blx__run_hasten_rollouts(run);
 	}
 	if (rv == TRY_AGAIN) {
 		rv = run_refuse(run, BLX_EBUSY,
@@ -421,12 +441,19 @@ static json_t *names_of(const json_t *list)
 	return names;
 }
 
+/* NULL: the run is no rollback. */
+static json_t *rollback_of(const json_t *rollback)
+{
+	return json_pack("{s:O, s:O, s:O}", "to", json_object_get(rollback, "to"), "label",
+		json_object_get(rollback, "label"), "undone", json_object_get(rollback, "undone"));
+}
+
 json_t *blx__run_result(const struct run *run)
 {
 	bool has_begun = run->applied + run->unknown > 0;
 
 	return json_pack("{s:s, s:b, s:o, s:I, s:I, s:I, s:[], s:o, s:o, s:o, s:o, s:O*, s:O*, "
-			 "s:O*, s:O*, s:O*, s:O}",
+			 "s:O*, s:O*, s:O*, s:o*, s:o*, s:O}",
 		"plan", run->plan.id, "applied",
 		run->applied > 0 && run->applied == run->plan.count, "revision",
 		run->applied > 0 ? json_integer((json_int_t)run->revision) : json_null(),
@@ -441,13 +468,16 @@ json_t *blx__run_result(const struct run *run)
 		json_array_size(run->unasked) > 0 ? run->unasked : NULL, "notes",
 		json_array_size(run->notes) > 0 ? run->notes : NULL, "programs",
 		json_array_size(run->programs) > 0 ? run->programs : NULL, "retried",
-		json_array_size(run->retried) > 0 ? run->retried : NULL, "changes",
-		run->plan.changes);
+		json_array_size(run->retried) > 0 ? run->retried : NULL, "release",
+		run->release.number != 0 ? json_integer(run->release.number) : NULL, "rollback",
+		rollback_of(run->desired->rollback), "changes", run->plan.changes);
 }
 
 void blx__run_finish(struct run *run)
 {
 	blx__effects_finish(&run->effects);
+	blx__releases_finish(&run->release.earlier);
+	json_decref(run->release.writes);
 	json_decref(run->stopped);
 	json_decref(run->restarted);
 	json_decref(run->retried);

@@ -4,6 +4,27 @@
 #define BLX_APPLY_RUN_H
 
 #include "ops/apply/effects.h"
+#include "ops/apply/releases.h"
+
+/* What an attempt returns if the run must read and plan again. */
+#define TRY_AGAIN 1
+
+enum release_place {
+	RELEASE_WITH_PLAN, /* in the transaction of the plan */
+	RELEASE_AHEAD,     /* in transactions of its own, before the first step */
+	RELEASE_NOWHERE
+};
+
+/* The release that a run makes. */
+struct release {
+	enum release_place place;
+	struct releases earlier;
+	json_t *writes;    /* owned; of blx__release_writes(); NULL: not begun */
+	bool is_written;   /* ahead, or that has begun */
+	int overtaken;     /* attempts whose number another run has taken */
+	blx_error refusal; /* why there is none, if that deserves a warning */
+	int64_t number;    /* 0: none was made */
+};
 
 struct run {
 	/* The caller sets these. All is borrowed. */
@@ -15,6 +36,7 @@ struct run {
 
 	struct stored stored;
 	struct plan plan;
+	struct release release;
 	char id[PLAN_ID_SIZE];  /* of the only plan that may be applied; empty: any */
 	bool has_result;        /* the plan is to be shown, also after an error */
 	size_t applied;         /* the first steps, which are committed */
@@ -52,6 +74,19 @@ int blx__run_send_programs(struct run *run);
 /* Adds which nodes have each program. After a change it waits until they have fetched it, have
  * failed or are slow. Returns 0, or BLX_ECANCELED and run->error. */
 int blx__run_await_programs(struct run *run);
+
+/* Adds the release of a plan that is about to be committed to plan.whole, or writes it ahead.
+ * Returns 0, TRY_AGAIN, or a code and run->error. */
+int blx__run_prepare_release(struct run *run);
+/* Returns whether plan.whole may have failed with that code only for its release. The next attempt
+ * then leaves the release out of it. */
+bool blx__run_retries_release(struct run *run, int code);
+/* Keeps of the release what was applied, and deletes the oldest ones. */
+void blx__run_conclude_release(struct run *run);
+
+/* Lets the deployments of a rollback go past a pause and their canaries, as "deploy rollback" does.
+ */
+void blx__run_hasten_rollouts(const struct run *run);
 
 /* Stops what plan.stops has, and waits for that. Returns 0, or a code and run->error. */
 int blx__run_stop_pruned(struct run *run);

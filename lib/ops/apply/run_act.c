@@ -130,6 +130,23 @@ int blx__run_say_stops(struct run *run, int code)
 		json_array_size(run->stopped) > 1 ? " and others" : "", why.message);
 }
 
+/* ---- rollouts --------------------------------------------------------------------- */
+
+/* If a request fails, the rollout goes on as any other, and a wait says what holds it up. */
+void blx__run_hasten_rollouts(const struct run *run)
+{
+	for (size_t i = 0; i < run->applied; i++) {
+		const struct step *step = &run->plan.steps[i];
+
+		if (blx__section_has_copies(step->section) && step->entry != NULL) {
+			(void)blx_rollout_promote(
+				run->client, step->name, run->opts.timeout_ms, NULL);
+			(void)blx_rollout_resume(
+				run->client, step->name, run->opts.timeout_ms, NULL);
+		}
+	}
+}
+
 /* ---- restarts --------------------------------------------------------------------- */
 
 static int restart_request(const struct run *run, const json_t *item, blx_error *error)

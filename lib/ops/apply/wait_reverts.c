@@ -49,7 +49,7 @@ static void note(
 	}
 	(void)json_array_append_new(json_object_get(reverts->result, "notes"),
 		json_sprintf("%s %s: it keeps the new program, although %s has returned to the "
-			     "former one; apply that one to return both",
+			     "former one; \"blixard release rollback\" returns both",
 			blx__apply_sections[section].kind, name, failed));
 }
 

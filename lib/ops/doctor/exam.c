@@ -99,7 +99,8 @@ static const struct {
 	[DISK_FULL] = {"disk-full",
 		"Free space on the disk of its data directory. The member continues by itself."},
 	[DISK_FILLS] = {"disk-fills",
-		"Find out what grows. A member needs about six times the size of the store."},
+		"Find out what grows: \"blixard release programs\" on that host lists its "
+		"delivered programs. A member needs about six times the size of the store."},
 	[DISK_SLOW] = {"disk-slow",
 		"Give the data directory a faster disk, or one of its own. "
 		"\"blixard check perf --disk-only --data-dir DIRECTORY\" measures it there."},

@@ -165,6 +165,11 @@ int blx__job_kind_check(struct blx__edit *edit, blx_error *error)
 		return blx__error_set(error, BLX_EINVAL,
 			"job %s: wanted: a job has \"suspended\" instead", edit->name);
 	}
+	if (json_object_get(edit->own, "run") != NULL &&
+		!json_is_boolean(json_object_get(edit->own, "run"))) {
+		return blx__error_set(
+			error, BLX_EINVAL, "job %s: \"run\" must be true or false", edit->name);
+	}
 	if (blx__command_check_args(edit->name, &edit->from->service, error) != 0) {
 		return BLX_EINVAL;
 	}
@@ -196,16 +201,14 @@ static int stop_unclaimed(struct blx__edit *edit, bool *ret_waits, blx_error *er
 	return rv;
 }
 
-/* Each attempt executes the present definition, which has a queued run. So the active run must
- * begin no further attempt, whatever has caused it. A claim depends on the service's revision, and
- * therefore comes before this transaction or not at all. */
+/* Each attempt executes the present definition, which gets a run of its own or none. So the active
+ * run must begin no further attempt, whatever has caused it. A claim depends on the service's
+ * revision, and therefore comes before this transaction or not at all. */
 static int supersede_run(struct blx__edit *edit, struct blx__job *job, blx_error *error)
 {
 	struct blx__run *run = blx__job_active(job);
 	bool waits = false;
 	int rv;
-
-	PRE(blx__job_queued_like(job, NULL) != NULL);
 
 	if (run == NULL || blx__edit_item(edit)->text == NULL) {
 		return 0;
@@ -230,6 +233,18 @@ static int run_once(struct blx__edit *edit, struct blx__job *job, blx_error *err
 	return supersede_run(edit, job, error);
 }
 
+/* The definition has run before, and a run that waits would execute it again. */
+static int forgo_run(struct blx__edit *edit, struct blx__job *job, blx_error *error)
+{
+	struct blx__run *queued = blx__job_queued_like(job, NULL);
+
+	if (queued != NULL) {
+		blx__run_stop(
+			queued, BLX__RUN_REPLACED, "the job was defined again", blx__wall_ns());
+	}
+	return supersede_run(edit, job, error);
+}
+
 /* A job without a calendar runs when it is new, and when its service changes. One that takes
  * arguments waits for them. */
 static int merge_into(struct blx__edit *edit, struct blx__job *jobs, blx_error *error)
@@ -246,7 +261,8 @@ static int merge_into(struct blx__edit *edit, struct blx__job *jobs, blx_error *
 	if (job->calendar[0] == '\0' && !job->suspended &&
 		!blx__command_takes_args(&edit->from->service) &&
 		(!edit->exists || json_object_size(edit->diff) > 0)) {
-		rv = run_once(edit, job, error);
+		rv = json_is_false(json_object_get(edit->own, "run")) ? forgo_run(edit, job, error)
+								      : run_once(edit, job, error);
 	}
 	rv = rv != 0 ? rv : compare(edit, edit->exists ? &jobs[0] : NULL, job, error);
 	return rv != 0 || (edit->exists && json_object_size(edit->diff) == 0)

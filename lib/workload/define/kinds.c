@@ -49,7 +49,8 @@ const struct blx__kind_row blx__kinds[BLX__KINDS] = {
 		.absent = "there is no job",
 		.table = &blx__job_record,
 		.record = BLX_RECORD_SERVICE,
-		.others = wanted, /* only to refuse it with advice */
+		/* The first one only to refuse it with advice. */
+		.others = (const char *const[]){"wanted", "run", NULL},
 		.has_service = true,
 		.check_name = check_job_name,
 		.check = blx__job_kind_check,

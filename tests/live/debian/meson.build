@@ -40,6 +40,10 @@ if import('fs').is_dir(meson.project_source_root() / 'build-tools' / 'debian')
     depends: [blixard_exe, agentd_exe, helper_exe, python_wheel], suite: 'live', timeout: 600)
   test('live-delivery', find_program('delivery.sh'), env: fresh_env,
     depends: [blixard_exe, agentd_exe, helper_exe], suite: 'live', timeout: 600)
+  test('live-rollbacks', find_program('releases.sh'), args: ['1'], env: fresh_env,
+    depends: [blixard_exe, agentd_exe, helper_exe], suite: 'live', timeout: 400)
+  test('live-rollbacks-twenty', find_program('releases.sh'), args: ['20'], env: fresh_env,
+    depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 2400)
   test('live-transfer', find_program('transfer.sh'), env: fresh_env,
     depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 1200)
   test('live-stops', find_program('stops.sh'), env: fresh_env,

@@ -41,6 +41,53 @@ static void has(const char *text, const char *part)
 	cr_assert_not_null(strstr(text, part), "%s lacks %s", text, part);
 }
 
+/* ---- releases ---- */
+
+static blx_apply *apply_of(const char *text)
+{
+	blx_apply *apply = NULL;
+
+	cr_assert_eq(blx_apply_create(text, strlen(text), &apply, &error), 0, "%s", error.message);
+	return apply;
+}
+
+static void release(const char *text, const char *label)
+{
+	blx_apply_opts opts = BLX_APPLY_OPTS_INIT;
+	blx_apply *apply = apply_of(text);
+
+	opts.label = label;
+	cr_assert_eq(blx_apply_run(one.client, apply, &opts, &error), 0, "%s", error.message);
+	blx_apply_free(apply);
+}
+
+Test(calls, a_rollback_is_refused_if_another_release_has_come_since_its_target_was_chosen)
+{
+	blx_apply *stale = apply_of("{}");
+	blx_apply *fresh = apply_of("{}");
+	char *list = NULL;
+
+	one_wait_for_version(&one);
+	release("{\"services\": {\"web\": {\"cpu\": 100}}}", "good");
+	release("{\"services\": {\"web\": {\"cpu\": 200}}}", "bad");
+	cr_assert_eq(
+		blx_apply_add_rollback(stale, one.client, NULL, BLX_RELEASE_PREVIOUS, 0, &error),
+		0);
+	cr_assert_eq(blx_apply_add_rollback(stale, one.client, NULL, 1, 0, &error), BLX_EINVAL);
+	release("{\"services\": {\"web\": {\"cpu\": 300}}}", "mended");
+	cr_assert_eq(blx_apply_run(one.client, stale, NULL, &error), BLX_ECONFLICT);
+	has(error.message, "release 3 was made meanwhile");
+
+	cr_assert_eq(blx_apply_add_rollback(fresh, one.client, "web", 1, 0, &error), 0);
+	cr_assert_eq(blx_apply_run(one.client, fresh, NULL, &error), 0, "%s", error.message);
+	has(blx_apply_result(fresh), "{\"from\":300,\"to\":100}");
+	cr_assert_eq(blx_release_list(one.client, NULL, &list, &error), 0);
+	has(list, "{\"number\":4,\"label\":\"good\"");
+	blx_free(list);
+	blx_apply_free(stale);
+	blx_apply_free(fresh);
+}
+
 /* ---- commands ---- */
 
 static int run_locked(const char *script, int *ret_status)

@@ -4,6 +4,7 @@
 #include "store/kv/keep.h"
 #include "store/kv/path.h"
 #include "store/kv/txn.h"
+#include "store/record/cluster/release.h"
 
 #include <string.h>
 
@@ -99,16 +100,41 @@ static int on_condition(const uint8_t *key, size_t key_len, bool children, void 
 			: need(data, BLX__RIGHT_READ, key, key_len);
 }
 
+/* A rollback applies what a release keeps, perhaps with greater rights than its writer had. So to
+ * keep a definition takes the right to make it. access_effects.h checks its secrets, and files. */
+static enum blx__right right_to_keep(const struct blx__release_entry *entry)
+{
+	return entry->kind == BLX__RELEASE_OF_SERVICE
+		       ? BLX__RIGHT_SVC
+		       : blx__access_to_write(entry->key, entry->key_len);
+}
+
+/* The count is the version of an empty value, so a client can only raise it, and by one a put. */
+static bool counts_release(const struct check *check, const struct blx__txn_line *line)
+{
+	return check->pass->has_releases && line->kind == BLX__TXN_PUT && line->value_len == 0 &&
+	       blx__release_key_is_count(line->key, line->key_len) &&
+	       blx__pass_reaches(check->pass,
+		       BLX__RIGHT_WRITE | BLX__RIGHT_SVC | BLX__RIGHT_VM | BLX__RIGHT_NODE, NULL,
+		       0);
+}
+
 static int on_line(void *data, const struct blx__txn_line *line)
 {
 	struct check *check = data;
 	enum blx__right write = blx__access_to_write(line->key, line->key_len);
+	struct blx__release_entry entry;
 	int rv;
 
 	switch (line->kind) {
 	case BLX__TXN_PUT:
 	case BLX__TXN_DELETE:
-		return need(check, write, line->key, line->key_len);
+		if (check->pass->has_releases &&
+			blx__release_entry_of(line->key, line->key_len, &entry)) {
+			return need(check, right_to_keep(&entry), line->key, line->key_len);
+		}
+		return counts_release(check, line) ? 0
+						   : need(check, write, line->key, line->key_len);
 	case BLX__TXN_DELETE_TREE:
 		return need_below(check, write, line->key, line->key_len);
 	case BLX__TXN_PUT_WHILE:

@@ -5,9 +5,11 @@
 #include "core/base/mem.h"
 #include "store/machine/access/access_inputs.h"
 #include "store/machine/access/access_runs.h"
+#include "store/machine/access/access_sources.h"
 #include "store/machine/keeps_impl.h"
 #include "store/machine/machine_impl.h"
 #include "store/record/cluster/lease_record.h"
+#include "store/record/cluster/release.h"
 #include "store/record/input/inputs.h"
 #include "store/record/input/secret.h"
 #include "store/record/job/job.h"
@@ -131,8 +133,32 @@ static bool is_in(const struct blx__txn_line *line, const char *dir)
 	return blx__key_is_within(line->key, line->key_len, dir, strlen(dir));
 }
 
+static bool puts_release(const struct blx__txn_line *line, struct blx__release_entry *ret_entry)
+{
+	return (line->kind == BLX__TXN_PUT || line->kind == BLX__TXN_PUT_WHILE) &&
+	       blx__release_entry_of(line->key, line->key_len, ret_entry);
+}
+
+/* A rollback may put that content into the file, or give the entry that definition. */
+static int check_release(struct check *check, const struct blx__txn_line *put,
+	const struct blx__release_entry *entry)
+{
+	if (!check->pass.has_releases || entry->kind == BLX__RELEASE_OF_OTHER) {
+		return 0;
+	}
+	return entry->kind == BLX__RELEASE_OF_FILE
+		       ? blx__changed_inputs_add(&check->changed, entry->key, entry->key_len, false)
+		       : blx__access_check_sources(&check->pass, check->subject, put->value,
+				 put->value_len, check->error);
+}
+
 bool blx__access_has_effects(const struct blx__txn_line *line)
 {
+	struct blx__release_entry entry;
+
+	if (puts_release(line, &entry)) {
+		return true;
+	}
 	return blx__txn_writes(line->kind) &&
 	       (is_in(line, BLX__LEASES_DIR) || is_in(line, ":migrations") ||
 		       is_in(line, BLX__JOBS_DIR) || blx__source_key_is(line->key, line->key_len));
@@ -142,7 +168,11 @@ static int check_line(void *data, const struct blx__txn_line *line)
 {
 	struct check *check = data;
 	bool is_put = line->kind == BLX__TXN_PUT || line->kind == BLX__TXN_PUT_WHILE;
+	struct blx__release_entry entry;
 
+	if (puts_release(line, &entry)) {
+		return check_release(check, line, &entry);
+	}
 	if (!blx__access_has_effects(line)) {
 		return 0;
 	}

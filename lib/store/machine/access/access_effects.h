@@ -7,6 +7,7 @@
  *	a change or the end of a lease that such a value is bound to
  *	a migration that may replace a directory
  *	the arguments of a job's run                   access_runs.h, from cluster version 7
+ *	a file or a definition that a release keeps    record/cluster/release.h
  *
  * Like access.h, this judges the lines of both branches against the state before the transaction.
  * Members before cluster version 6 apply such transactions, so until then all do. Pure.

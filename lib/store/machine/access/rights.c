@@ -3,6 +3,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "store/record/cluster/release.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/input/kept.h"
 
@@ -19,6 +20,7 @@ struct blx__rights_rule {
 struct blx__rights {
 	_Atomic uint32_t refs;
 	bool hides_kept;
+	bool has_releases;
 	size_t count;
 	struct blx__rights_rule *rules[]; /* owned; by subject */
 };
@@ -133,6 +135,7 @@ int blx__rights_of(const struct blx__tree *tree, struct blx__rights **ret_rights
 	}
 	rights->refs = 1;
 	rights->hides_kept = blx__kept_is_allowed(tree);
+	rights->has_releases = blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__RELEASES_VERSION;
 	rv = rules_take(tree, rights);
 	if (rv != 0) {
 		blx__rights_unref(rights);
@@ -231,6 +234,7 @@ struct blx__pass blx__pass_of(const struct blx__rights *rights, const struct blx
 		return (struct blx__pass){.is_bound = is_bound}; /* no rule, no rights */
 	}
 	pass.hides_kept = rights->hides_kept;
+	pass.has_releases = rights->has_releases;
 	pass.groups[0] = group_of(rights, blx__subject_text(subject, text));
 	name = strchr(text, ':');
 	INVARIANT(name != NULL);
@@ -303,16 +307,54 @@ static bool is_hidden(
 	       !allows(pass, rights, NULL, 0, matches_below);
 }
 
+static bool is_of_releases(const struct blx__pass *pass, const uint8_t *key, size_t key_len)
+{
+	return pass->has_releases &&
+	       blx__key_is_within(key, key_len, BLX__RELEASES_DIR, sizeof BLX__RELEASES_DIR - 1);
+}
+
+/* A release shows a subject only what the entries themselves show it, so teams need no rule for
+ * releases, and no rule for /:releases reveals an entry. */
+static bool allows_in_release(
+	const struct blx__pass *pass, unsigned rights, const uint8_t *key, size_t key_len)
+{
+	struct blx__release_entry entry;
+	struct blx__key service;
+
+	if (!blx__release_entry_of(key, key_len, &entry)) {
+		return (rights == BLX__RIGHT_READ && blx__release_key_is_count(key, key_len) &&
+			       blx__pass_reaches(pass, BLX__RIGHT_READ, NULL, 0)) ||
+		       allows(pass, rights, key, key_len, matches);
+	}
+	if (!allows(pass, rights, entry.key, entry.key_len, matches)) {
+		return false;
+	}
+	if (entry.kind != BLX__RELEASE_OF_JOB) {
+		return true;
+	}
+	service = blx__release_service_of_job(&entry);
+	return allows(pass, rights, service.bytes, service.len, matches);
+}
+
 bool blx__pass_allows(
 	const struct blx__pass *pass, unsigned rights, const uint8_t *key, size_t key_len)
 {
-	return !pass->is_bound || (allows(pass, rights, key, key_len, matches) &&
-					  !is_hidden(pass, rights, key, key_len));
+	if (!pass->is_bound) {
+		return true;
+	}
+	if (is_of_releases(pass, key, key_len)) {
+		return allows_in_release(pass, rights, key, key_len);
+	}
+	return allows(pass, rights, key, key_len, matches) &&
+	       !is_hidden(pass, rights, key, key_len);
 }
 
 bool blx__pass_allows_below(
 	const struct blx__pass *pass, unsigned rights, const uint8_t *key, size_t key_len)
 {
+	if (pass->is_bound && is_of_releases(pass, key, key_len)) {
+		return allows(pass, rights, NULL, 0, matches_below); /* any entry may be there */
+	}
 	return !pass->is_bound || (allows(pass, rights, key, key_len, matches_below) &&
 					  !is_hidden(pass, rights, key, key_len));
 }
@@ -339,11 +381,16 @@ bool blx__pass_reaches(
 const char *blx__pass_decides(const struct blx__pass *pass, enum blx__right right,
 	const uint8_t *key, size_t key_len, bool *ret_allows)
 {
+	struct blx__release_entry entry;
 	const char *name = NULL;
 	size_t i;
 	size_t k;
 
 	*ret_allows = !pass->is_bound;
+	if (pass->has_releases && blx__release_entry_of(key, key_len, &entry)) {
+		key = entry.key;
+		key_len = entry.key_len;
+	}
 	if (is_hidden(pass, right, key, key_len)) {
 		return NULL;
 	}

@@ -40,8 +40,9 @@ bool blx__rights_concern(const struct blx__item *item);
 /* The rules that concern one subject. Plain memory that borrows the compiled rules. Zeroed: it may
  * do everything. */
 struct blx__pass {
-	bool is_bound;   /* by rules */
-	bool hides_kept; /* a right at /:inputs must hold at all paths (record/input/kept.h) */
+	bool is_bound;     /* by rules */
+	bool hides_kept;   /* a right at /:inputs must hold at all paths (record/input/kept.h) */
+	bool has_releases; /* their keys take the rights at their entries (cluster/release.h) */
 	/* Revision of the change to check. Rules that are newer than the change do not allow the
 	 * subject to see it. 0: all rules count. */
 	uint64_t at;

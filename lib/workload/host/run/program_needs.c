@@ -4,7 +4,9 @@
 #include "core/base/mem.h"
 #include "core/base/program_dir.h"
 #include "placement/lasting.h"
+#include "store/kv/json.h"
 #include "store/kv/path.h"
+#include "store/record/cluster/release.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/deployment/deployment.h"
 #include "store/record/service/host_id.h"
@@ -23,11 +25,14 @@ struct shared {
 	struct blx__program_need need;
 };
 
-/* A service or a deployment. */
+/* The most that the key of a release has before that of its entry. */
+#define RELEASE_PREFIX_MAX (sizeof BLX__RELEASES_DIR "/before/18446744073709551615")
+
+/* A service, a deployment, or a definition that a release keeps. */
 struct record {
 	struct blx__list link;
 	struct blx__table_link by_key;
-	uint8_t key[sizeof BLX__DEPLOYMENTS_DIR + BLX_NAME_SIZE];
+	uint8_t key[RELEASE_PREFIX_MAX + sizeof BLX__DEPLOYMENTS_DIR + BLX_NAME_SIZE];
 	size_t key_len;
 	size_t count;
 	struct shared *needs[]; /* each is a reference */
@@ -110,6 +115,7 @@ void blx__program_needs_finish(struct blx__program_needs *needs)
 	blx__table_finish(&needs->by_key);
 	blx__table_finish(&needs->by_need);
 	blx__mark_finish(&needs->deployments);
+	blx__mark_finish(&needs->releases);
 	blx_place_model_free(needs->model);
 }
 
@@ -197,6 +203,30 @@ static int draft_read_deployment(
 	return rv;
 }
 
+/* A rollback needs no archive, because the hosts that have the program keep it. */
+static int draft_read_release(struct draft *draft, const struct blx__item *item)
+{
+	struct blx__release_entry entry;
+	bool is_nomem = false;
+	json_t *definition = NULL;
+	const char *sha256;
+
+	if (blx__release_entry_of(blx__item_key(item), item->key_len, &entry) &&
+		entry.kind != BLX__RELEASE_OF_FILE) {
+		definition = blx__json_parse(blx__item_value(item), item->value_len, 0, &is_nomem);
+	}
+	sha256 = json_string_value(
+		json_object_get(json_object_get(definition, "program"), "sha256"));
+	if (sha256 != NULL && blx__digest_is_valid(sha256)) {
+		struct blx__program_need *need = &draft->needs[draft->count++];
+
+		memcpy(need->program.sha256, sha256, sizeof need->program.sha256);
+		need->level = BLX__NEED_KEPT;
+	}
+	json_decref(definition);
+	return is_nomem ? BLX_ENOMEM : 0;
+}
+
 /* NULL: out of memory. */
 static struct draft *draft_create(
 	const struct blx__program_needs *needs, const struct blx__item *item)
@@ -206,7 +236,9 @@ static struct draft *draft_create(
 	struct draft *draft = blx__calloc(1, sizeof *draft);
 	int rv = 0;
 
-	if (draft != NULL && at < item->key_len) {
+	if (draft != NULL && blx__item_begins(item, BLX__RELEASES_DIR, sizeof BLX__RELEASES_DIR)) {
+		rv = draft_read_release(draft, item);
+	} else if (draft != NULL && at < item->key_len) {
 		(void)blx__path_format_name(key + at, item->key_len - at, draft->name);
 		rv = blx__deployment_key_is(key, item->key_len)
 			     ? draft_read_deployment(needs, draft, item)
@@ -347,6 +379,10 @@ int blx__program_needs_follow(
 	if (rv == 0) {
 		rv = blx__mark_move(&needs->deployments, tree, BLX__DEPLOYMENTS_DIR,
 			blx__program_needs_take, needs);
+	}
+	if (rv == 0) {
+		rv = blx__mark_move(
+			&needs->releases, tree, BLX__RELEASES_DIR, blx__program_needs_take, needs);
 	}
 	needs->node_revision = rv == 0 ? revision : UINT64_MAX;
 	return rv;

@@ -30,6 +30,7 @@ struct blx__program_needs {
 	struct blx__list shared; /* owned; the distinct needs of those records */
 	struct blx__table by_need;
 	struct blx__mark deployments;
+	struct blx__mark releases;
 	blx_place_model *model; /* owned; has only this node. NULL: its record is not known */
 	uint64_t node_revision;
 	bool has_changed; /* the distinct needs, since blx__program_needs_list() */
@@ -41,8 +42,8 @@ void blx__program_needs_finish(struct blx__program_needs *needs);
 /* Takes a change below /:services, as a blx__mark_fn. BLX_ENOMEM. */
 int blx__program_needs_take(const struct blx__item *item, bool is_removed, void *needs);
 
-/* Follows the deployments and the node's record. is_anew: the services of the tree are about to be
- * taken again, without the removals. BLX_ENOMEM: call it again. */
+/* Follows the deployments, the releases and the node's record. is_anew: the services of the tree
+ * are about to be taken again, without the removals. BLX_ENOMEM: call it again. */
 int blx__program_needs_follow(
 	struct blx__program_needs *needs, const struct blx__tree *tree, bool is_anew);
 

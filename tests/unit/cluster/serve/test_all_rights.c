@@ -103,6 +103,8 @@ Test(all_rights, each_system_directory_has_a_decision)
 		{BLX__RIGHT_ADMIN,
 			":acl :blixard :capacity :claims :clients :config :drbd :fork :inputs "
 			":pairs :secret-key :shards :timeline :tokens :units :uses :waits :zones"},
+		/* But the keys of entries take the rights at these: tests/cli/releases.py. */
+		{BLX__RIGHT_ADMIN, ":releases"},
 		/* Rules name them, and they have no values. */
 		{BLX__RIGHT_ADMIN, ":calls :colocations :metrics"},
 	};

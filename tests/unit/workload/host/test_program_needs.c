@@ -82,3 +82,33 @@ Test(program_needs, further_copies_and_their_starts_change_nothing, .init = begi
 	take("app.2", "http://x/app", started);
 	cr_assert(!needs.has_changed);
 }
+
+static void take_of_release(const char *key, size_t key_len, bool is_removed)
+{
+	static const char value[] = "{\"program\":{\"sha256\":\"" A "\"}}";
+	struct blx__item *item = blx__item_create(key, key_len, value, sizeof value - 1);
+
+	cr_assert_not_null(item);
+	cr_assert_eq(blx__program_needs_take(item, is_removed, &needs), 0);
+	blx__item_unref(item);
+}
+
+Test(program_needs, a_release_keeps_a_program_until_it_is_deleted, .init = begin, .fini = end)
+{
+	static const char job[] = ":releases\0before\0"
+				  "12\0:jobs\0migrate";
+	static const char file[] = ":releases\0after\0"
+				   "12\0:files\0conf";
+	struct blx__program_need *list;
+	size_t count;
+
+	take_of_release(job, sizeof job - 1, false);
+	take_of_release(file, sizeof file - 1, false);
+	cr_assert_eq(blx__program_needs_list(&needs, &list, &count), 0);
+	cr_assert(count == 1 && list[0].level == BLX__NEED_KEPT);
+	cr_assert_str_eq(list[0].program.sha256, A);
+	blx__free(list);
+
+	take_of_release(job, sizeof job - 1, true);
+	expect_urls("");
+}

@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ops/apply/release_writes.h"
+
+#include "ops/apply/copies.h"
+#include "ops/apply/dump.h"
+#include "ops/base/json.h"
+#include "ops/base/json_text.h"
+
+#include <stdlib.h>
+
+/* All pointers to JSON are owned. */
+struct writing {
+	const struct plan *plan;
+	int64_t number;
+	struct desired stored; /* the entries of the steps, as the cluster has them */
+	json_t *sides;
+	json_t *changes;
+	int failed; /* out of memory */
+};
+
+/* Takes the value. */
+static void writing_add(
+	struct writing *writing, enum side side, size_t section, const char *name, json_t *value)
+{
+	size_t step = blx__plan_find(writing->plan, section, name);
+
+	writing->failed |= json_array_append_new(
+		side == SIDE_CHANGE ? writing->changes : writing->sides,
+		json_pack("{s:o, s:o, s:I}", "path",
+			blx__release_path(side, writing->number, section, name), "value", value,
+			"step", (json_int_t)(step < writing->plan->count ? step : 0)));
+}
+
+/* Equal definitions get equal text. NULL: out of memory. */
+static json_t *text_of(const json_t *object)
+{
+	char *text = blx__json_text_dump(object, JSON_COMPACT | JSON_SORT_KEYS);
+	json_t *string = json_string(text);
+
+	free(text);
+	return string;
+}
+
+/* ---- definitions ------------------------------------------------------------------ */
+
+/* NULL: the entry has none. */
+static json_t *definition_of(struct writing *writing, const json_t *entry)
+{
+	const char *text = json_string_value(json_object_get(entry, "value"));
+	json_t *definition = text != NULL ? json_loads(text, 0, NULL) : NULL;
+
+	writing->failed |= text != NULL && definition == NULL;
+	(void)json_object_del(definition, "run"); /* a rollback has added it */
+	return definition;
+}
+
+/* The plan that removes an entry is made after its stop. */
+static json_t *definition_before(
+	struct writing *writing, size_t section, const char *name, const json_t *stopped)
+{
+	json_t *definition;
+
+	writing->failed |=
+		blx__dump_add_entry(&writing->stored, writing->plan->stored, section, name);
+	definition =
+		definition_of(writing, json_object_get(writing->stored.entries[section], name));
+	for (size_t i = 0; definition != NULL && i < json_array_size(stopped); i++) {
+		if (blx__field_is(json_array_get(stopped, i), "name", name)) {
+			writing->failed |=
+				section == SECTION_JOBS
+					? json_object_set_new(definition, "suspended", json_false())
+					: json_object_set_new(
+						  definition, "wanted", json_string("Running"));
+		}
+	}
+	return definition;
+}
+
+/* Notes the program of a definition in a change, and its size if the files tell that. */
+static void change_note_program(
+	struct writing *writing, json_t *change, const char *key, const json_t *definition)
+{
+	json_t *sha256 = json_object_get(json_object_get(definition, "program"), "sha256");
+	const char *path;
+	json_t *package;
+
+	if (json_string_length(sha256) == 0) {
+		return;
+	}
+	writing->failed |= json_object_set(change, key, sha256);
+	json_object_foreach(writing->plan->desired->packages, path, package)
+	{
+		if (json_equal(json_object_get(package, "sha256"),
+			    json_object_get(change, "program"))) {
+			writing->failed |= json_object_set(
+				change, "program_bytes", json_object_get(package, "bytes"));
+		}
+	}
+}
+
+/* Notes the version that a deployment gets. Its own fields make no new one. */
+static void change_note_version(
+	struct writing *writing, json_t *change, const struct step *step, json_t *fields)
+{
+	const json_t *stored =
+		json_object_get(writing->plan->stored->values[SECTION_DEPLOYMENTS], step->name);
+	json_t *record = json_loads(blx__field_string(stored, "value"), 0, NULL);
+	const json_t *versions = json_object_get(record, "versions");
+	json_int_t version = json_integer_value(json_object_get(
+		json_array_get(versions, json_array_size(versions) - 1), "version"));
+	size_t own = (size_t)(json_object_get(fields, "copies") != NULL) +
+		     (json_object_get(fields, "wanted") != NULL) +
+		     (json_object_get(fields, "update") != NULL);
+
+	version += version == 0 || json_object_size(fields) > own;
+	writing->failed |= json_object_set_new(change, "version", json_integer(version));
+	json_decref(record);
+}
+
+static void writing_add_definitions(
+	struct writing *writing, const struct step *step, json_t *change, const json_t *stopped)
+{
+	size_t section = (size_t)(step->section - blx__apply_sections);
+	json_t *before = definition_before(writing, section, step->name, stopped);
+	json_t *after = definition_of(writing, step->entry);
+
+	if (!json_is_true(json_object_get(after != NULL ? after : before, "vm")) ||
+		section != SECTION_DEPLOYMENTS) {
+		if (before != NULL) {
+			writing_add(writing, SIDE_BEFORE, section, step->name, text_of(before));
+		}
+		if (after != NULL) {
+			writing_add(writing, SIDE_AFTER, section, step->name, text_of(after));
+		}
+	} else {
+		writing->failed |= json_object_set_new(change, "vm", json_true());
+	}
+	change_note_program(writing, change, "program", after);
+	change_note_program(writing, change, "former_program", before);
+	json_decref(before);
+	json_decref(after);
+}
+
+/* ---- entries ---------------------------------------------------------------------- */
+
+static void writing_add_contents(struct writing *writing, const struct step *step)
+{
+	json_t *before = json_object_get(
+		json_object_get(writing->plan->stored->values[SECTION_FILES], step->name), "value");
+	json_t *after = json_object_get(step->entry, "content");
+
+	if (before != NULL) {
+		writing_add(writing, SIDE_BEFORE, SECTION_FILES, step->name, json_incref(before));
+	}
+	if (after != NULL) {
+		writing_add(writing, SIDE_AFTER, SECTION_FILES, step->name, json_incref(after));
+	}
+}
+
+static void writing_add_step(
+	struct writing *writing, size_t index, const json_t *about, const json_t *stopped)
+{
+	const struct step *step = &writing->plan->steps[index];
+	size_t section = (size_t)(step->section - blx__apply_sections);
+	const json_t *planned = json_array_get(writing->plan->changes, index);
+	json_t *fields = json_object_get(planned, "fields");
+	json_t *change =
+		json_pack("{s:O, s:[]}", "action", json_object_get(planned, "action"), "fields");
+	const char *field;
+	json_t *value;
+
+	writing->failed |= json_object_update(change, (json_t *)(uintptr_t)about);
+	json_object_foreach(
+		blx__field_is(planned, "action", "change") ? fields : NULL, field, value)
+	{
+		writing->failed |= json_array_append_new(
+			json_object_get(change, "fields"), json_string(field));
+	}
+	if (section == SECTION_FILES) {
+		writing_add_contents(writing, step);
+	} else if (blx__section_rolls_back(section)) {
+		writing_add_definitions(writing, step, change, stopped);
+	}
+	if (section == SECTION_DEPLOYMENTS) {
+		change_note_version(writing, change, step, fields);
+	}
+	writing_add(writing, SIDE_CHANGE, section, step->name, text_of(change));
+	json_decref(change);
+}
+
+/* An entry that was changed by other means, and then in its file, makes no step. The release keeps
+ * it nevertheless, or a rollback to this release would take the entry from an earlier one. */
+static void writing_add_unchanged(
+	struct writing *writing, const struct releases *releases, size_t section)
+{
+	const char *name;
+	json_t *history;
+
+	json_object_foreach(releases->entries[section], name, history)
+	{
+		const json_t *entry =
+			json_object_get(writing->plan->desired->entries[section], name);
+		int64_t last = blx__releases_last_of(releases, history, INT64_MAX);
+		json_t *definition = NULL;
+		json_t *value;
+
+		if (entry == NULL || last == 0 ||
+			blx__plan_find(writing->plan, section, name) < writing->plan->count) {
+			continue;
+		}
+		definition = section != SECTION_FILES ? definition_of(writing, entry) : NULL;
+		value = definition != NULL ? text_of(definition)
+					   : json_incref(json_object_get(entry, "content"));
+		if (!json_equal(value, blx__release_side(history, last, SIDE_AFTER)) &&
+			!json_is_true(json_object_get(definition, "vm"))) {
+			writing_add(writing, SIDE_AFTER, section, name, json_incref(value));
+		}
+		json_decref(value);
+		json_decref(definition);
+	}
+}
+
+json_t *blx__release_writes(const struct plan *plan, const struct releases *releases,
+	const json_t *about, const json_t *stopped)
+{
+	struct writing writing = {
+		plan, releases->count + 1, .sides = json_array(), .changes = json_array()};
+
+	for (size_t i = 0; i < plan->count; i++) {
+		writing_add_step(&writing, i, about, stopped);
+	}
+	for (size_t i = 0; i < SECTIONS; i++) {
+		if (blx__section_rolls_back(i)) {
+			writing_add_unchanged(&writing, releases, i);
+		}
+	}
+	writing.failed |= json_array_extend(writing.sides, writing.changes);
+	json_decref(writing.changes);
+	blx__desired_finish(&writing.stored);
+	if (writing.failed != 0) {
+		json_decref(writing.sides);
+		return NULL;
+	}
+	return writing.sides;
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a release keeps of a plan. Reads nothing and writes nothing. */
+#ifndef BLX_APPLY_RELEASE_WRITES_H
+#define BLX_APPLY_RELEASE_WRITES_H
+
+#include "ops/apply/releases.h"
+
+/*
+ * Returns the values of the next release, as a list of {"path", "value", "step"}, with the changes
+ * last. "step" is the index of the plan's step; an entry without a change has that of the first.
+ * about has the fields that describe the release. stopped lists the {"name"} that the run has
+ * stopped, and may be NULL. NULL: out of memory.
+ */
+json_t *blx__release_writes(const struct plan *plan, const struct releases *releases,
+	const json_t *about, const json_t *stopped);
+
+/* Returns the earliest release whose definition or file a deployment of the plan has not taken on:
+ * its version was reverted or rolled back, or is not complete. 0: there is none. */
+int64_t blx__release_find_failed(const struct plan *plan, const struct releases *releases);
+
+#endif

@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Describes the releases, and finds the release of each entry. Clients have written the changes,
+ * so each field is taken by its type. */
+#include "ops/apply/releases.h"
+
+#include "core/base/error.h"
+#include "ops/base/json.h"
+#include "ops/base/json_text.h"
+#include "ops/base/pager.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+static json_int_t integer_of(const json_t *object, const char *key)
+{
+	return json_integer_value(json_object_get(object, key));
+}
+
+/* NULL: out of memory, here and in the functions below. */
+static json_t *strings_of(const json_t *list)
+{
+	json_t *strings = json_array();
+
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		json_t *item = json_array_get(list, i);
+
+		if (json_is_string(item) && json_array_append(strings, item) != 0) {
+			json_decref(strings);
+			return NULL;
+		}
+	}
+	return strings;
+}
+
+static json_t *change_shown(const json_t *change, size_t section, const char *name)
+{
+	const char *action = blx__field_is(change, "action", "add")      ? "add"
+			     : blx__field_is(change, "action", "remove") ? "remove"
+									 : "change";
+
+	return json_pack("{s:s, s:s, s:s, s:o, s:s, s:s, s:I}", "action", action, "kind",
+		blx__apply_sections[section].kind, "name", name, "fields",
+		strings_of(json_object_get(change, "fields")), "program",
+		blx__field_string(change, "program"), "former_program",
+		blx__field_string(change, "former_program"), "program_bytes",
+		integer_of(change, "program_bytes"));
+}
+
+static json_t *changes_shown(const struct releases *releases, int64_t number)
+{
+	json_t *changes = json_array();
+	int rv = 0;
+
+	for (size_t i = 0; i < SECTIONS; i++) {
+		const char **names = blx__names_sorted(releases->entries[i]);
+
+		rv |= names == NULL;
+		for (size_t k = 0; rv == 0 && names[k] != NULL; k++) {
+			const json_t *change =
+				blx__release_side(json_object_get(releases->entries[i], names[k]),
+					number, SIDE_CHANGE);
+
+			if (change != NULL) {
+				rv = json_array_append_new(
+					changes, change_shown(change, i, names[k]));
+			}
+		}
+		free((void *)names);
+	}
+	if (rv != 0) {
+		json_decref(changes);
+		return NULL;
+	}
+	return changes;
+}
+
+static json_t *release_shown(const struct releases *releases, int64_t number)
+{
+	const json_t *any = blx__releases_describe(releases, number);
+	json_t *to = json_object_get(any, "rollback_to");
+
+	return json_pack("{s:I, s:s, s:s, s:s, s:O?, s:o}", "number", (json_int_t)number, "label",
+		blx__field_string(any, "label"), "author", blx__field_string(any, "author"),
+		"created_at", blx__field_string(any, "created_at"), "rollback_to",
+		json_is_integer(to) ? to : NULL, "changes", changes_shown(releases, number));
+}
+
+/* ---- the release of an entry ------------------------------------------------------ */
+
+/* Returns the last release that has changed the entry, or else 0. With a version, only those count
+ * that have left a deployment with it. */
+static int64_t find_change(const struct releases *releases, const json_t *history, int64_t version)
+{
+	for (size_t i = 0; i < releases->kept; i++) {
+		const json_t *change =
+			blx__release_side(history, releases->numbers[i], SIDE_CHANGE);
+
+		if (change != NULL && (version == 0 || integer_of(change, "version") == version)) {
+			return blx__field_is(change, "action", "remove") ? 0 : releases->numbers[i];
+		}
+	}
+	return 0;
+}
+
+/* Returns {VERSION: release}. A revert, a rollback or a restart has the release of its source, and
+ * a version for new inputs has that of the one before it. */
+static json_t *versions_shown(
+	const struct releases *releases, const json_t *history, const json_t *versions)
+{
+	json_t *shown = json_object();
+
+	for (size_t i = 0; shown != NULL && i < json_array_size(versions); i++) {
+		const json_t *version = json_array_get(versions, i);
+		json_int_t own = integer_of(version, "version");
+		json_int_t from = integer_of(version, "from");
+		json_int_t number = own > 0 ? find_change(releases, history, own) : 0;
+		char key[24];
+
+		if (number == 0 && (from != 0 || blx__field_is(version, "cause", "Inputs"))) {
+			(void)snprintf(
+				key, sizeof key, "%lld", (long long)(from != 0 ? from : own - 1));
+			number = integer_of(shown, key);
+			number = number == 0 && from > 0 ? find_change(releases, history, from)
+							 : number;
+		}
+		(void)snprintf(key, sizeof key, "%lld", (long long)own);
+		if (number != 0 && json_object_set_new(shown, key, json_integer(number)) != 0) {
+			json_decref(shown);
+			return NULL;
+		}
+	}
+	return shown;
+}
+
+/* Returns -1 if out of memory, like the next. */
+static int entries_add_deployment(json_t *entries, const struct releases *releases,
+	const char *name, const json_t *history, const json_t *versions)
+{
+	json_t *shown = versions_shown(releases, history, versions);
+	char key[24];
+	int rv = shown != NULL ? 0 : -1;
+
+	(void)snprintf(key, sizeof key, "%lld",
+		(long long)integer_of(
+			json_array_get(versions, json_array_size(versions) - 1), "version"));
+	if (json_object_size(shown) > 0) {
+		rv = json_object_set_new(entries, name,
+			json_pack("{s:O?, s:O}", "release", json_object_get(shown, key), "versions",
+				shown));
+	}
+	json_decref(shown);
+	return rv;
+}
+
+static int entries_add(json_t *entries, const struct releases *releases, const json_t *deployments)
+{
+	int rv = 0;
+
+	for (size_t i = SECTION_SERVICES; i < SECTIONS; i++) {
+		const char *name;
+		json_t *history;
+
+		json_object_foreach(releases->entries[i], name, history)
+		{
+			json_int_t number = find_change(releases, history, 0);
+
+			if (number != 0 && i == SECTION_DEPLOYMENTS) {
+				rv |= entries_add_deployment(entries, releases, name, history,
+					json_object_get(deployments, name));
+			} else if (number != 0) {
+				rv |= json_object_set_new(
+					entries, name, json_pack("{s:I}", "release", number));
+			}
+		}
+	}
+	return rv;
+}
+
+static json_t *releases_shown(const struct releases *releases, const json_t *deployments)
+{
+	json_t *root = json_pack("{s:[], s:{}}", "releases", "entries");
+	int rv = root != NULL ? entries_add(json_object_get(root, "entries"), releases, deployments)
+			      : -1;
+
+	for (size_t i = releases->kept; rv == 0 && i-- > 0;) {
+		rv = json_array_append_new(json_object_get(root, "releases"),
+			release_shown(releases, releases->numbers[i]));
+	}
+	if (rv != 0) {
+		json_decref(root);
+		return NULL;
+	}
+	return root;
+}
+
+/* Sets the versions of each deployment that a release has changed. */
+static int deployments_read(
+	json_t *deployments, const struct releases *releases, struct pager *pager, blx_error *error)
+{
+	int rv = 0;
+
+	while (rv == 0 && releases->entries[SECTION_DEPLOYMENTS] != NULL &&
+		blx__pager_next(pager, error)) {
+		const blx_list_entry *entry = &pager->entry;
+		json_t *record =
+			json_object_get(releases->entries[SECTION_DEPLOYMENTS], entry->name) != NULL
+				? json_loadb(entry->value, entry->value_len, 0, NULL)
+				: NULL;
+		json_t *versions = json_object_get(record, "versions");
+
+		if (versions != NULL && json_object_set(deployments, entry->name, versions) != 0) {
+			rv = blx__error_set(error, BLX_ENOMEM, "list releases: out of memory");
+		}
+		json_decref(record);
+	}
+	return blx__pager_finish(pager, rv);
+}
+
+int blx__releases_list(
+	blx_client *client, const blx_read_opts *opts, char **ret_json, blx_error *error)
+{
+	struct pager pager = {.client = client,
+		.dir = blx__apply_sections[SECTION_DEPLOYMENTS].directory,
+		.opts = {sizeof pager.opts, opts->timeout_ms, opts->consistency, opts->min_revision,
+			.max_age_ms = opts->max_age_ms}};
+	json_t *deployments = json_object();
+	struct releases releases = {0};
+	int rv = blx__releases_read(&releases, client, opts, 0, error);
+	json_t *root;
+	char *text;
+
+	rv = rv != 0 ? rv : deployments_read(deployments, &releases, &pager, error);
+	root = rv == 0 ? releases_shown(&releases, deployments) : NULL;
+	text = blx__json_text_result(root);
+	json_decref(root);
+	json_decref(deployments);
+	blx__releases_finish(&releases);
+	if (text == NULL) {
+		return rv != 0 ? rv
+			       : blx__error_set(error, BLX_ENOMEM, "list releases: out of memory");
+	}
+	*ret_json = text;
+	return 0;
+}
