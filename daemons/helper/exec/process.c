@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "process.h"
 
+#include "namespaces.h"
+
 #include "systemd/units/guard/cgroup.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <linux/capability.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -77,61 +80,122 @@ static void child_join_cgroup(const struct child *child)
 	child_must(child, !has_ended, "");
 }
 
-/* Returns false with errno. The namespace that the helper has already may lack permissions. */
-static bool enter_namespace(const struct service *service, const char *name)
+/* Like systemd, it continues if a container does not permit the value. */
+static void child_take_oom_score(const struct child *child)
 {
-	char path[32];
-	struct stat own;
-	struct stat other;
-	bool has_entered;
-	int fd;
+	int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 
-	(void)snprintf(path, sizeof path, "/proc/self/%s", name);
-	if (stat(path, &own) != 0) {
-		return errno == ENOENT; /* the kernel has none of that kind */
-	}
-	fd = openat(service->proc_fd, name, O_RDONLY | O_CLOEXEC);
-	has_entered = fd >= 0 && fstat(fd, &other) == 0 &&
-		      (other.st_ino == own.st_ino || setns(fd, 0) == 0);
-	if (has_entered) {
+	if (fd >= 0) {
+		(void)dprintf(fd, "%d", (int)child->service->oom_score_adjust);
 		(void)close(fd);
 	}
-	return has_entered;
+}
+
+/* Like systemd, it takes the closest limit that a container permits. */
+static void child_take_limits(const struct child *child)
+{
+	const struct service *service = child->service;
+
+	(void)setpriority(PRIO_PROCESS, 0, service->nice);
+	for (unsigned i = 0; i < RLIM_NLIMITS; i++) {
+		struct rlimit limit = service->limits[i];
+		struct rlimit own;
+
+		if ((service->limits_known >> i & 1) == 0 || setrlimit(i, &limit) == 0) {
+			continue;
+		}
+		child_must(child, getrlimit(i, &own) == 0, "take its limits");
+		limit.rlim_max = limit.rlim_max < own.rlim_max ? limit.rlim_max : own.rlim_max;
+		limit.rlim_cur = limit.rlim_cur < limit.rlim_max ? limit.rlim_cur : limit.rlim_max;
+		child_must(child, setrlimit(i, &limit) == 0, "take its limits");
+	}
 }
 
 /* From here on the files are the service's, so nothing is looked up or loaded as root. */
 static void child_enter(const struct child *child)
 {
-	static const char *const names[] = {"ns/ipc", "ns/uts", "ns/net", "ns/cgroup", "ns/mnt"};
+	static const char *const names[] = {"ns/ipc", "ns/uts", "ns/net", "ns/cgroup"};
 	const struct service *service = child->service;
 	int root_fd = openat(service->proc_fd, "root", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-		child_must(child, enter_namespace(service, names[i]), "enter its namespaces");
+		child_must(
+			child, namespace_enter(service->proc_fd, names[i]), "enter its namespaces");
 	}
+	child_must(child, namespace_enter_mounts(service->proc_fd, service->has_noexec_paths),
+		"enter its mounts");
 	child_must(child,
 		!service->has_own_root ||
 			(root_fd >= 0 && fchdir(root_fd) == 0 && chroot(".") == 0),
 		"enter its root directory");
 }
 
-static void child_drop_privileges(const struct child *child)
+/* The user namespace of PrivateUsers= forbids setgroups(), and has all capabilities again. Its
+ * processes must not trace this one, which is still the host's root. */
+static void child_enter_users(const struct child *child)
 {
 	const struct service *service = child->service;
 
-	for (unsigned long bit = 0; bit < 64 && prctl(PR_CAPBSET_READ, bit, 0UL, 0UL, 0UL) >= 0;
-		bit++) {
-		child_must(child,
-			(service->capabilities >> bit & 1) != 0 ||
-				prctl(PR_CAPBSET_DROP, bit, 0UL, 0UL, 0UL) == 0,
-			"drop capabilities");
-	}
+	child_must(
+		child, setgroups(service->groups_count, service->groups) == 0, "take its groups");
 	child_must(child,
-		setgroups(service->groups_count, service->groups) == 0 &&
+		service->users_fd < 0 || (prctl(PR_SET_DUMPABLE, 0UL, 0UL, 0UL, 0UL) == 0 &&
+						 setns(service->users_fd, CLONE_NEWUSER) == 0),
+		"enter its user namespace");
+}
+
+/* Returns the bounding set that is left. */
+static uint64_t child_bound_capabilities(const struct child *child)
+{
+	uint64_t left = 0;
+	int has;
+
+	for (unsigned long bit = 0;
+		bit < 64 && (has = prctl(PR_CAPBSET_READ, bit, 0UL, 0UL, 0UL)) >= 0; bit++) {
+		if ((child->service->capabilities >> bit & 1) != 0) {
+			left |= (uint64_t)(has != 0) << bit;
+		} else {
+			child_must(child, prctl(PR_CAPBSET_DROP, bit, 0UL, 0UL, 0UL) == 0,
+				"drop capabilities");
+		}
+	}
+	return left;
+}
+
+/* Drops all others, which the process has kept through its change of user. */
+static void child_keep_capabilities(const struct child *child, uint64_t kept)
+{
+	struct __user_cap_header_struct head = {_LINUX_CAPABILITY_VERSION_3, 0};
+	uint32_t low = (uint32_t)kept;
+	uint32_t high = (uint32_t)(kept >> 32);
+	struct __user_cap_data_struct sets[] = {{low, low, low}, {high, high, high}};
+
+	child_must(child, syscall(SYS_capset, &head, sets) == 0, "take its capabilities");
+	for (unsigned long bit = 0; bit < 64; bit++) {
+		child_must(child,
+			(kept >> bit & 1) == 0 ||
+				prctl(PR_CAP_AMBIENT, (unsigned long)PR_CAP_AMBIENT_RAISE, bit, 0UL,
+					0UL) == 0,
+			"take its capabilities");
+	}
+}
+
+/* Root needs no ambient capabilities, because it has all of its bounding set. */
+static void child_drop_privileges(const struct child *child)
+{
+	const struct service *service = child->service;
+	uint64_t bounding = child_bound_capabilities(child);
+	uint64_t ambient = service->uid != 0 ? service->ambient_capabilities & bounding : 0;
+
+	child_must(child,
+		prctl(PR_SET_KEEPCAPS, (unsigned long)(ambient != 0), 0UL, 0UL, 0UL) == 0 &&
 			setresgid(service->gid, service->gid, service->gid) == 0 &&
 			setresuid(service->uid, service->uid, service->uid) == 0 &&
 			prctl(PR_SET_NO_NEW_PRIVS, 1UL, 0UL, 0UL, 0UL) == 0,
 		"become its user");
+	if (ambient != 0) {
+		child_keep_capabilities(child, ambient);
+	}
 	(void)prctl(PR_SET_PDEATHSIG, (unsigned long)SIGKILL, 0UL, 0UL, 0UL);
 }
 
@@ -173,7 +237,10 @@ __attribute__((noreturn)) static void child_run(const struct child *child)
 
 	child_join_cgroup(child);
 	child_take_streams(child);
+	child_take_oom_score(child);
 	child_enter(child);
+	child_take_limits(child);
+	child_enter_users(child);
 	child_drop_privileges(child);
 	child_take_variables(child);
 	(void)umask(service->umask);
@@ -306,7 +373,8 @@ static const char *spawn(struct process *process, struct child *child, int *ret_
 	*ret_report_fd = ends[0];
 	child->report_fd = ends[1];
 	child->cgroup_fd = process->cgroup_fd;
-	if (!enter_namespace(child->service, "ns/pid")) { /* that counts only for children */
+	if (!namespace_enter(
+		    child->service->proc_fd, "ns/pid")) { /* that counts only for children */
 		return "enter its namespaces";
 	}
 	process->pid = fork();

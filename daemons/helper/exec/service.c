@@ -2,6 +2,7 @@
 #include "service.h"
 
 #include "env_file.h"
+#include "namespaces.h"
 
 #include "core/base/launcher.h"
 
@@ -93,6 +94,16 @@ static const json_t *query_list(struct query *query, const char *name)
 	return query_list_at(query, query->path, SD_SERVICE, name);
 }
 
+/* For a property that came with a later systemd than the oldest that works. */
+static const json_t *query_list_if_known(struct query *query, const char *name)
+{
+	int errnum = query->errnum;
+	const json_t *list = query_list(query, name);
+
+	query->errnum = query->errnum == ENOENT ? errnum : query->errnum;
+	return list;
+}
+
 static const char *item_at(const json_t *list, size_t i)
 {
 	return json_string_value(json_array_get(list, i));
@@ -143,17 +154,6 @@ static bool is_in_cgroup(const struct service *service, const char *cgroup)
 	return is;
 }
 
-/* In its own user namespace, a process could arrange the files that a setuid program trusts. */
-static bool has_own_users(const struct service *service)
-{
-	struct stat of_service;
-	struct stat own;
-
-	return stat("/proc/self/ns/user", &own) == 0 &&
-	       (fstatat(service->proc_fd, "ns/user", &of_service, 0) != 0 ||
-		       of_service.st_ino != own.st_ino);
-}
-
 static int open_main(
 	struct request *request, pid_t pid, const char *cgroup, struct service *service)
 {
@@ -176,10 +176,14 @@ static int open_main(
 		return request_fail(
 			request, BLX_ECONFLICT, "its main process has ended, or has left its unit");
 	}
-	return has_own_users(service)
-		       ? request_fail(request, BLX_ENOSYS,
-				 "it has a user namespace of its own, as by PrivateUsers=")
-		       : 0;
+	if (namespace_open_users(service->proc_fd, &service->users_fd)) {
+		return 0;
+	}
+	return errno == EPERM ? request_fail(request, BLX_EFAILED,
+					"its main process has made a user namespace of its own, "
+					"which no command may enter")
+			      : request_fail(request, BLX_EFAILED, "open its user namespace: %s",
+					strerror(errno));
 }
 
 /* The list was asked about this name, so it must not be an alias. */
@@ -290,10 +294,7 @@ static int find_user(struct request *request, struct query *query, struct servic
 static void add_assignments(struct query *query, const json_t *list, struct service *service)
 {
 	for (size_t i = 0; i < json_array_size(list); i++) {
-		const char *given = item_at(list, i);
-		size_t prefix = strlen(BLX__LAUNCHER_PREFIX);
-		const char *item =
-			given + (strncmp(given, BLX__LAUNCHER_PREFIX, prefix) == 0 ? prefix : 0);
+		const char *item = item_at(list, i);
 		size_t len = strcspn(item, "=");
 		char *name = strndup(item, len);
 
@@ -364,17 +365,110 @@ static void add_files(struct query *query, struct service *service)
 	(void)sd_bus_message_unref(m);
 }
 
-/* In the order of systemd.exec(5). The variables of the user are set already. */
-static void find_variables(struct query *query, const char *unit, struct service *service)
+static void add_search_path(struct query *query, struct service *service)
+{
+	const json_t *dirs = query_list_if_known(query, "ExecSearchPath");
+	char text[PATH_MAX] = "";
+
+	for (size_t i = 0; i < json_array_size(dirs); i++) {
+		(void)snprintf(text + strlen(text), sizeof text - strlen(text), "%s%s",
+			i > 0 ? ":" : "", item_at(dirs, i));
+	}
+	if (text[0] != '\0') {
+		set_variable(query, service, "PATH", text);
+	}
+}
+
+/* An item NAME=VALUE removes the variable only if it has that value. */
+static void unset_variables(struct query *query, struct service *service)
 {
 	const json_t *unset = query_list(query, "UnsetEnvironment");
 
+	for (size_t i = 0; i < json_array_size(unset); i++) {
+		const char *item = item_at(unset, i);
+		size_t len = strcspn(item, "=");
+		char *name = strndup(item, len);
+		const char *value =
+			name != NULL ? json_string_value(json_object_get(service->variables, name))
+				     : NULL;
+
+		query_note(query, name != NULL ? 0 : -ENOMEM);
+		if (value != NULL && (item[len] == '\0' || strcmp(value, item + len + 1) == 0)) {
+			(void)json_object_del(service->variables, name);
+		}
+		free(name);
+	}
+}
+
+/* As the launcher does for the main process. */
+static void restore_names(struct query *query, struct service *service)
+{
+	json_t *given = query_keep(query, json_copy(service->variables));
+	size_t prefix = strlen(BLX__LAUNCHER_PREFIX);
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(given, name, value)
+	{
+		if (strncmp(name, BLX__LAUNCHER_PREFIX, prefix) == 0) {
+			(void)json_object_del(service->variables, name);
+			set_variable(query, service, name + prefix, json_string_value(value));
+		}
+	}
+}
+
+/* In the order of systemd.exec(5). The variables of the user are set already. */
+static void find_variables(struct query *query, const char *unit, struct service *service)
+{
 	add_directories(query, unit, service);
+	add_search_path(query, service);
 	add_assignments(query, query_list(query, "Environment"), service);
 	add_files(query, service);
-	for (size_t i = 0; i < json_array_size(unset); i++) {
-		(void)json_object_del(service->variables, item_at(unset, i));
+	unset_variables(query, service);
+	restore_names(query, service);
+}
+
+/* ---- the limits ----------------------------------------------------------------- */
+
+static rlim_t query_limit(struct query *query, const char *name, const char *suffix)
+{
+	uint64_t limit = UINT64_MAX;
+	char property[32];
+
+	(void)snprintf(property, sizeof property, "Limit%s%s", name, suffix);
+	query_number(query, property, 't', &limit);
+	return limit < (uint64_t)RLIM_INFINITY ? (rlim_t)limit : RLIM_INFINITY;
+}
+
+/* For what a unit does not set, systemd reports its own value, which the unit has inherited. */
+static void find_limits(struct query *query, struct service *service)
+{
+	static const char *const names[RLIM_NLIMITS] = {[RLIMIT_CPU] = "CPU",
+		[RLIMIT_FSIZE] = "FSIZE",
+		[RLIMIT_DATA] = "DATA",
+		[RLIMIT_STACK] = "STACK",
+		[RLIMIT_CORE] = "CORE",
+		[RLIMIT_RSS] = "RSS",
+		[RLIMIT_NOFILE] = "NOFILE",
+		[RLIMIT_AS] = "AS",
+		[RLIMIT_NPROC] = "NPROC",
+		[RLIMIT_MEMLOCK] = "MEMLOCK",
+		[RLIMIT_LOCKS] = "LOCKS",
+		[RLIMIT_SIGPENDING] = "SIGPENDING",
+		[RLIMIT_MSGQUEUE] = "MSGQUEUE",
+		[RLIMIT_NICE] = "NICE",
+		[RLIMIT_RTPRIO] = "RTPRIO",
+		[RLIMIT_RTTIME] = "RTTIME"};
+
+	for (unsigned i = 0; i < RLIM_NLIMITS; i++) {
+		if (names[i] != NULL) {
+			service->limits[i].rlim_cur = query_limit(query, names[i], "Soft");
+			service->limits[i].rlim_max = query_limit(query, names[i], "");
+			service->limits_known |= 1U << i;
+		}
 	}
+	query_number(query, "OOMScoreAdjust", 'i', &service->oom_score_adjust);
+	query_number(query, "Nice", 'i', &service->nice);
 }
 
 /* ---- all of it ------------------------------------------------------------------ */
@@ -393,6 +487,9 @@ static int find_setup(
 	find_variables(query, unit, service);
 	query_number(query, "UMask", 'u', &service->umask);
 	query_number(query, "CapabilityBoundingSet", 't', &service->capabilities);
+	query_number(query, "AmbientCapabilities", 't', &service->ambient_capabilities);
+	find_limits(query, service);
+	service->has_noexec_paths = json_array_size(query_list_if_known(query, "NoExecPaths")) > 0;
 	service->has_own_root = query_string(query, SD_SERVICE, "RootDirectory")[0] != '\0' ||
 				query_string(query, SD_SERVICE, "RootImage")[0] != '\0';
 	return query_check(request, query);
@@ -403,8 +500,11 @@ int service_find(struct request *request, const char *unit, struct service *ret_
 	struct query query = {.own = json_array()};
 	int rv;
 
-	*ret_service = (struct service){
-		.pid_fd = -1, .proc_fd = -1, .cgroup_fd = -1, .variables = json_object()};
+	*ret_service = (struct service){.pid_fd = -1,
+		.proc_fd = -1,
+		.users_fd = -1,
+		.cgroup_fd = -1,
+		.variables = json_object()};
 	query_note(&query, sd_bus_open_system(&query.bus));
 	query_note(&query, sd_bus_path_encode(SD_PATH "/unit", unit, &query.path));
 	rv = query_check(request, &query);
@@ -418,7 +518,8 @@ int service_find(struct request *request, const char *unit, struct service *ret_
 
 void service_finish(struct service *service)
 {
-	const int fds[] = {service->pid_fd, service->proc_fd, service->cgroup_fd};
+	const int fds[] = {
+		service->pid_fd, service->proc_fd, service->users_fd, service->cgroup_fd};
 
 	for (size_t i = 0; i < sizeof fds / sizeof fds[0]; i++) {
 		if (fds[i] >= 0) {

@@ -9,12 +9,14 @@
 
 #include "../request.h"
 
+#include <sys/resource.h>
 #include <sys/types.h>
 
 struct service {
 	/* Of the main process. -1: not open. */
 	int pid_fd;
 	int proc_fd;
+	int users_fd;  /* its user namespace, unless that is the host's */
 	int cgroup_fd; /* of the unit */
 	char *user;    /* owned, like the next three; "root" for the id 0 */
 	char *directory;
@@ -25,6 +27,12 @@ struct service {
 	gid_t gid;
 	uint32_t umask;
 	uint64_t capabilities; /* the bounding set */
+	uint64_t ambient_capabilities;
+	struct rlimit limits[RLIM_NLIMITS];
+	uint32_t limits_known; /* a bit for each of those */
+	int32_t oom_score_adjust;
+	int32_t nice;
+	bool has_noexec_paths;
 	bool has_own_root;
 };
 
