@@ -16,17 +16,19 @@ void blx__rule_hide_later_fields(int kind, void *record, uint32_t version)
 	} empty;
 	const struct blx__record *of = blx__record_of(kind);
 
-	if (record == NULL || version >= BLX__FORMAT_USERS ||
+	if (record == NULL || version >= BLX__FORMAT ||
 		(kind != BLX_RECORD_SERVICE && kind != BLX_RECORD_VM)) {
 		return;
 	}
 	for (size_t i = 0; i < of->count; i++) {
-		if (of->fields[i].is_added && of->fields[i].since >= BLX__FORMAT_USERS) {
+		if (of->fields[i].is_added && of->fields[i].since >= BLX__FORMAT_USERS &&
+			of->fields[i].since > version) {
 			blx__field_copy(&of->fields[i], record, &empty);
 		}
 	}
 	/* Earlier members ignore a list of ports that has the number 0. */
-	if (kind == BLX_RECORD_SERVICE && blx__service_auto_ports(record) > 0) {
+	if (version < BLX__FORMAT_AUTO_PORTS && kind == BLX_RECORD_SERVICE &&
+		blx__service_auto_ports(record) > 0) {
 		blx__field_copy(blx__field_find(of, "ports"), record, &empty);
 	}
 }

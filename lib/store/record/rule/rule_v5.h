@@ -2,7 +2,8 @@
 /*
  * Below cluster version 6, an entry may come from a leader of release 0.3, or from its log. To that
  * release, a field of version 6 is a user's own key, which anybody with the right "write" may set.
- * All replicas must decide alike, so the rules must not see such a field. Pure.
+ * All replicas must decide alike, so the rules must not see such a field. The same holds for
+ * the fields of each later version. Pure.
  */
 #ifndef BLX_RECORD_RULE_V5_H
 #define BLX_RECORD_RULE_V5_H
