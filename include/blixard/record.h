@@ -90,6 +90,10 @@ enum blx_record_kind {
 	 *the variables of the unit secrets          JSON object: for each credential of the unit,
 	 *the name of a secret (secret.h) files            the same, with a path below /:files
 	 *	enforce          list: "cpu" and "memory", if systemd is to limit the unit to them
+	 *	secret_env       list: the names among its secrets that are also variables
+	 *	state_directory  hosts make /var/lib/NAME for the user of the command
+	 *	groups           list: up to 8 supplementary groups of the command
+	 *	privileged_ports boolean: the command may listen on ports below 1024
 	 *	file_options     JSON object: for names of secrets and files, a string such as
 	 *	                 "template,owner=www-data,mode=0440" (operate/files.md)
 	 *	reload           boolean: changed secrets and files reach it without a restart

@@ -296,6 +296,22 @@ class Definitions(unittest.TestCase):
         self.assertRaises(blixard.Invalid, client.services.update, "till", user="a b")
         client.services.remove("till")
 
+    def test_each_kind_of_definition_has_privileges_and_secret_variables(self):
+        given = {"state_directory": "shop", "groups": ["adm"], "privileged_ports": True,
+                 "secrets": {"TOKEN": "token"}, "secret_env": ["TOKEN"]}
+        client.services.define("one", ["/bin/app"], **given)
+        client.deployments.define("many", ["/bin/app"], copies=0, **given)
+        client.jobs.define("once", ["/bin/app"], calendar="yearly", **given)
+        self.addCleanup(client.services.remove, "one")
+        self.addCleanup(client.deployments.remove, "many")
+        self.addCleanup(client.jobs.remove, "once")
+
+        for fields in (client.services.get("one").fields, client.services.get("once").fields,
+                       client.deployments.get("many").fields["definition"]):
+            self.assertEqual({name: fields[name] for name in given}, given)
+        self.assertEqual(set(client.services.update("one", groups=[])), {"groups"})
+        self.assertRaises(blixard.Invalid, client.services.update, "one", state_directory="a/b")
+
     def test_each_kind_of_definition_has_a_program_and_options_of_its_files(self):
         program = {"url": "https://example.invalid/app.tar.gz", "sha256": "ab" * 32}
         common = {"user": "shop", "program": program, "files": {"conf": "/:files/conf"},

@@ -82,6 +82,12 @@ class Maker(random.Random):
                 "command": ["./bin/serve", self.choice(WORDS)],
                 "enforce": self.sample(["cpu", "memory"], self.randint(1, 2))}
 
+    def privileges(self):
+        """With the fields that they depend on."""
+        return {"manager": "system", "command": ["/bin/serve"], "groups": self.sample(["no", "null", "ssl-cert"], 2),
+                "secrets": {"NO": "no", "on": "app/007"}, "secret_env": self.sample(["NO", "on"], self.randint(1, 2)),
+                "state_directory": self.choice(["1e3", "true", "shop"]), "privileged_ports": True}
+
     def network(self, i):
         return {"address": self.choice([f"10.0.{i}.5/24", f"fd00::{i + 1}:5/64"]), "vlan": self.amount(4094),
                 "mac": f"52:54:00:12:34:{i:02}", "tap": self.choice(NAMES), "address_pool": self.choice(WORDS),
@@ -124,7 +130,8 @@ class Dump(WithMember):
         """A plain field takes the same way as "group" or "priority". deploy.py has "update", and
         apply_files.py "on"."""
         maker = Maker(SEED)
-        for name, made in {"service": maker.service(0) | maker.inputs(), "vm": maker.vm(0), "disk": maker.disk(),
+        for name, made in {"service": maker.service(0) | maker.inputs() | maker.privileges(),
+                           "vm": maker.vm(0), "disk": maker.disk(),
                            "constraint": maker.constraint(), "network": maker.network(0)}.items():
             self.assertLessEqual(set(made), FIELDS[name])
             for field in FIELDS[name] - set(made) - {"update", "on"}:
@@ -137,6 +144,7 @@ class Dump(WithMember):
         maker = Maker(SEED)
         names = maker.sample(NAMES + [f"n{i}" for i in range(80)], 90)
         state = {"services": {name: maker.some(maker.service(i)) | (maker.inputs() if i % 2 else {})
+                              | (maker.privileges() if i % 4 == 2 else {})
                               for i, name in enumerate(names[:50])},
                  "vms": {name: maker.whole_vm(i) for i, name in enumerate(names[50:])}}
         self.blixard("kv", "put", "/:nodes/h1", "{}")

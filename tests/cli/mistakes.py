@@ -41,6 +41,8 @@ EMPTY = (
 WORDS = (
     (ITEMS + "$CREDENTIALS_DIRECTORY/pw", 5, "nothing replaces $CREDENTIALS_DIRECTORY by"),
     (ITEMS + '"--port=${PORT}"', 5, "nothing replaces ${PORT} by"), (ITEMS + "~/web.conf", 5, 'the "~"'),
+    (WEB + "command: [/bin/web]\n    user: web\n    group: ssl-cert", 5, 'write "groups: [ssl-cert]"'),
+    (WEB + "command: [/bin/web]\n    user: web\n    ports: {http: 80}", 5, 'add "privileged_ports: true"'),
     (WEB + "env: {PORT: '${BLIXARD_PORT_HTTP}'}", 3, "because no port is auto"),
     (WEB + 'ports: {http: auto}\n    env: {P: "${NOMAD_PORT_http}"}', 4,
      "nothing replaces ${NOMAD_PORT_http} by its value; the number of a port is ${BLIXARD_PORT_NAME}"),

@@ -108,7 +108,7 @@ CIRCLES = {
               "systemd/units/parts/gate systemd/units/parts/steps systemd/units/parts/watch "
               "systemd/units/unit_audit systemd/units/unit_note systemd/units/unit_remains "
               "systemd/units/unit_watch_gate systemd/units/unit_watch_report "
-              "systemd/units/unit_prepare_stop systemd/units/unit_upgrades "
+              "systemd/units/unit_prepare_stop systemd/units/unit_upgrades systemd/units/unit_privileges "
               "systemd/units/unit_keep systemd/units/unit_tidy systemd/units/unit_watch".split()):
         "one table of units: managers, watches, gates, calls, parts, notes, and what is allowed",
 }

@@ -77,6 +77,7 @@ def definition(*, cpu: Cpu | None = None, memory: Memory | None = None,
                ports: Mapping[str, int | str] | None = None, after: Sequence[str] | None = None,
                file_options: Mapping[str, FileOptions | str | None] | None = None,
                enforce: Sequence[str] | None = None, reload_test: Sequence[str] | None = None,
+               groups: Sequence[str] | None = None, secret_env: Sequence[str] | None = None,
                **others: object) -> Json:
     """Leaves out the fields that are None."""
     others = {name: dict(value) if isinstance(value, Mapping) else value for name, value in others.items()}
@@ -84,6 +85,7 @@ def definition(*, cpu: Cpu | None = None, memory: Memory | None = None,
         "file_options": None if file_options is None else {
             name: _options_text(options) for name, options in file_options.items()},
         "enforce": optional_words(enforce), "reload_test": optional_words(reload_test),
+        "groups": optional_words(groups), "secret_env": optional_words(secret_env),
         "cpu": None if cpu is None else millicpus(cpu),
         "memory": None if memory is None else mib(memory),
         "constraints": constraints_json(constraints),

@@ -106,6 +106,8 @@ class Deployments(Group[Mode]):
                file_options: Mapping[str, FileOptions] | None = None,
                reload: bool | None = None, reload_signal: str | None = None,
                reload_test: Sequence[str] | None = None,
+               state_directory: str | None = None, secret_env: Sequence[str] | None = None,
+               groups: Sequence[str] | None = None, privileged_ports: bool | None = None,
                fields: Mapping[str, object] | None = None,
                timeout: Duration | None = None) -> Request[int]:
         """Starts copies, or replaces their whole definition. Returns the version to wait() for.
@@ -116,6 +118,8 @@ class Deployments(Group[Mode]):
             "ports": ports, "check": check, "after": after,
             "user": user, "program": program, "env": env, "secrets": secrets, "files": files,
             "file_options": file_options, "reload": reload, "reload_signal": reload_signal,
+            "state_directory": state_directory, "secret_env": secret_env, "groups": groups,
+            "privileged_ports": privileged_ports,
             "reload_test": reload_test, **(fields or {})}, timeout)
 
     @method
@@ -151,6 +155,8 @@ class Deployments(Group[Mode]):
                file_options: Mapping[str, FileOptions | None] | None = None,
                reload: bool | None = None, reload_signal: str | None = None,
                reload_test: Sequence[str] | None = None,
+               state_directory: str | None = None, secret_env: Sequence[str] | None = None,
+               groups: Sequence[str] | None = None, privileged_ports: bool | None = None,
                constraints: Constraints | None = None, fields: Mapping[str, object] | None = None,
                timeout: Duration | None = None) -> Request[int]:
         """Changes the given fields, and keeps all others. Returns the version to wait() for."""
@@ -159,6 +165,8 @@ class Deployments(Group[Mode]):
             "constraints": constraints, "ports": ports, "check": check, "after": after,
             "user": user, "program": program, "env": env, "secrets": secrets, "files": files,
             "file_options": file_options, "reload": reload, "reload_signal": reload_signal,
+            "state_directory": state_directory, "secret_env": secret_env, "groups": groups,
+            "privileged_ports": privileged_ports,
             "reload_test": reload_test, **(fields or {})}, timeout)
 
     @method

@@ -98,6 +98,8 @@ class Services(Group[Mode]):
                file_options: Mapping[str, FileOptions] | None = None,
                reload: bool | None = None, reload_signal: str | None = None,
                reload_test: Sequence[str] | None = None,
+               state_directory: str | None = None, secret_env: Sequence[str] | None = None,
+               groups: Sequence[str] | None = None, privileged_ports: bool | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Defines a service, or replaces its whole definition, and returns the changed fields.
         Without a command, the unit is installed on the hosts. A new service is stopped.
@@ -112,7 +114,8 @@ class Services(Group[Mode]):
             data=data, parts=records.optional_words(parts), without_quorum=without_quorum,
             user=user, program=program, env=env, secrets=secrets, files=files, enforce=enforce,
             file_options=file_options, reload=reload, reload_signal=reload_signal,
-            reload_test=reload_test)
+            state_directory=state_directory, secret_env=secret_env, groups=groups,
+            privileged_ports=privileged_ports, reload_test=reload_test)
         return records.replace(lib.blx_service_replace, ffi.BLX_RECORD_SERVICE, name, fields,
                                timeout)
 
@@ -158,6 +161,8 @@ class Services(Group[Mode]):
                file_options: Mapping[str, FileOptions | None] | None = None,
                reload: bool | None = None, reload_signal: str | None = None,
                reload_test: Sequence[str] | None = None,
+               state_directory: str | None = None, secret_env: Sequence[str] | None = None,
+               groups: Sequence[str] | None = None, privileged_ports: bool | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Changes the given fields in one write, and keeps all others. Returns the changes.
         env, secrets, files and file_options keep the entries that they do not name; None removes
@@ -172,7 +177,8 @@ class Services(Group[Mode]):
             data=data, parts=records.optional_words(parts), without_quorum=without_quorum,
             user=user, program=program, env=env, secrets=secrets, files=files, enforce=enforce,
             file_options=file_options, reload=reload, reload_signal=reload_signal,
-            reload_test=reload_test))), ms(timeout)
+            state_directory=state_directory, secret_env=secret_env, groups=groups,
+            privileged_ports=privileged_ports, reload_test=reload_test))), ms(timeout)
         return Request(
             lambda client: records.changes_of(owned_text(lib.blx_service_set, client, *arguments)),
             refused=WRITE)

@@ -164,6 +164,9 @@
  */
 #define BLX__FORMAT_CLEARANCES 7
 
+/* The first version with "secret_env", and the fields of record/service/privileges.h. */
+#define BLX__FORMAT_PRIVILEGES 7
+
 /* The first version whose members report links that lose packets. */
 #define BLX__FORMAT_LINK_FAULTS 7
 

@@ -116,7 +116,8 @@ static bool has_unreported_input(struct search *search, const json_t *record)
 static bool service_needs_restart(
 	struct search *search, const struct subject *subject, const json_t *record)
 {
-	static const char *const inputs[] = {"command", "env", "secrets", "files", "enforce", NULL};
+	static const char *const inputs[] = {
+		"command", "env", "secrets", "files", "enforce", "secret_env", NULL};
 	bool reloads = json_is_true(json_object_get(record, "reload"));
 	bool has_new_file = !reloads && json_object_get(search->touched[SECTION_SERVICES],
 						subject->name) != NULL;

@@ -10,6 +10,7 @@
 #include <blixard/record.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* The fields whose keys are names that the author chooses. */
@@ -360,6 +361,46 @@ static bool has_auto_port(const struct node *definition)
 	return has;
 }
 
+/* Other tools mean the group of a process by that word. */
+static void search_group(const struct search *search, const struct node *definition)
+{
+	const struct node *group = field_of(definition, "group");
+
+	if (group != NULL && group->kind == NODE_PLAIN && field_of(definition, "user") != NULL &&
+		value_of(definition, "groups") == NULL &&
+		field_of(definition, "constraints") == NULL) {
+		blx__slip_warn(search, group,
+			"group: this is for placement, and the process does not get it; write "
+			"\"groups: [%.32s]\" for that, or quote the name",
+			group->text);
+	}
+}
+
+static void search_low_ports(const struct search *search, const struct node *definition)
+{
+	const struct node *ports = field_of(definition, "ports");
+	const struct node *user = field_of(definition, "user");
+	bool is_root = user != NULL ? strcmp(user->text, "root") == 0
+				    : field_of(definition, "program") == NULL;
+
+	if (is_root || ports == NULL || ports->kind != NODE_MAP ||
+		value_of(definition, "privileged_ports") != NULL) {
+		return;
+	}
+	for (size_t i = 1; i < ports->count; i += 2) {
+		unsigned long number = strtoul(ports->items[i]->text, NULL, 10);
+
+		if (number > 0 && number < 1024) {
+			blx__slip_warn(search, ports->items[i],
+				"ports: only root may listen on %lu; add \"privileged_ports: "
+				"true\", "
+				"or false if the hosts permit it",
+				number);
+			return;
+		}
+	}
+}
+
 static bool has_mapping(const struct node *sources)
 {
 	bool has = false;
@@ -394,6 +435,8 @@ void blx__slips_warn(struct syntax *syntax, const struct section *section, const
 	blx__slips_of_fields(&search, "", shape, definition);
 	if (section->record == BLX_RECORD_SERVICE) {
 		search_unit(&search, name, definition);
+		search_group(&search, definition);
+		search_low_ports(&search, definition);
 	}
 	if (env != NULL) {
 		blx__slips_of_env(&search, env);

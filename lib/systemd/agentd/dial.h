@@ -44,6 +44,7 @@ struct blx__agentd_dial {
 	bool has_holders;       /* and BLX__AGENTD_HOLDERS */
 	bool has_users;         /* and BLX__AGENTD_USERS */
 	bool has_stops;         /* and BLX__AGENTD_STOPS */
+	bool has_privileges;    /* and BLX__AGENTD_PRIVILEGES */
 	bool is_open;
 	bool closing;
 	blx_error refused; /* why blixard-agentd refuses this member; code 0: it does not */

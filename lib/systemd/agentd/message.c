@@ -172,7 +172,8 @@ enum watch_flags {
 	WATCH_PROGRAM = 4,
 	WATCH_ADDRESS = 8,
 	WATCH_EXCLUSIVE = 16,
-	WATCH_FLAGS = 31
+	WATCH_PRIVILEGES = 32,
+	WATCH_FLAGS = 63
 };
 
 void blx__agentd_put_watch(struct blx__buf *buf, const struct blx__unit_watch *watch)
@@ -185,6 +186,7 @@ void blx__agentd_put_watch(struct blx__buf *buf, const struct blx__unit_watch *w
 	blx__put_u8(buf,
 		(uint8_t)((watch->gated ? WATCH_GATED : 0) | (watch->is_probe ? WATCH_PROBE : 0) |
 			  (watch->exclusive ? WATCH_EXCLUSIVE : 0) |
+			  (blx__privileges_any(&watch->privileges) ? WATCH_PRIVILEGES : 0) |
 			  (watch->program != NULL ? WATCH_PROGRAM : 0) |
 			  (watch->address != NULL ? WATCH_ADDRESS : 0)));
 	blx__put_u32(buf, watch->stop_timeout_ms);
@@ -193,6 +195,9 @@ void blx__agentd_put_watch(struct blx__buf *buf, const struct blx__unit_watch *w
 	}
 	if (watch->address != NULL) {
 		put_text(buf, watch->address);
+	}
+	if (blx__privileges_any(&watch->privileges)) {
+		blx__privileges_encode(buf, &watch->privileges);
 	}
 	parts_encode(buf, &watch->parts);
 }
@@ -216,6 +221,10 @@ int blx__agentd_get_watch(const void *data, size_t len, struct blx__unit_watch *
 	}
 	if ((flags & WATCH_ADDRESS) != 0) {
 		watch.address = get_address(&reader);
+	}
+	if ((flags & WATCH_PRIVILEGES) != 0) {
+		blx__privileges_decode(&reader, &watch.privileges);
+		reader.failed |= !blx__privileges_any(&watch.privileges);
 	}
 	parts_decode(&reader, &watch.parts);
 	if (!blx__reader_done(&reader) || (watch.gated && watch.is_probe)) {

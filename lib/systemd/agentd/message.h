@@ -78,6 +78,9 @@
 /* A bit of both hellos. The sender knows BLX__UNIT_PREPARE_STOP and BLX__AGENTD_RUN. */
 #define BLX__AGENTD_STOPS (UINT64_C(1) << 41)
 
+/* A bit of the hello of blixard-agentd: it knows the privileges and secret variables of inputs. */
+#define BLX__AGENTD_PRIVILEGES (UINT64_C(1) << 38)
+
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.
  * Each side sends only its own kinds. */
 enum blx__agentd_kind {

@@ -83,6 +83,9 @@ static void say_watch(struct far_units *far, const struct item *item)
 	watch.user = far->dial.has_users ? watch.user : NULL;
 	watch.exclusive = watch.exclusive && far->dial.has_audits;
 	watch.parts = far->dial.has_parts ? watch.parts : (struct blx__unit_parts){.count = 0};
+	if (!far->dial.has_privileges) {
+		watch.privileges = (struct blx__privileges){.groups_count = 0};
+	}
 	blx__agentd_put_watch(&far->out, &watch);
 	say(far, BLX__AGENTD_WATCH, item->by_id.hash);
 }
@@ -460,6 +463,15 @@ static bool needs_files(const struct blx__unit_call *call)
 		       delivery.has_files);
 }
 
+static bool needs_privileges(const struct blx__unit_setup *setup)
+{
+	struct blx__delivery delivery;
+
+	return setup != NULL && setup->inputs != NULL &&
+	       blx__delivery_decode(setup->inputs, setup->inputs_len, &delivery) == 0 &&
+	       (delivery.has_secret_env || blx__privileges_any(&delivery.privileges));
+}
+
 static bool needs_parts(const struct blx__unit_call *call)
 {
 	return call->verb == BLX__UNIT_PREPARE || call->verb == BLX__UNIT_HALT ||
@@ -523,6 +535,10 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 	} else if (call->setup != NULL && call->setup->user == NULL &&
 		   call->setup->program_sha256 != NULL) {
 		call_fail(far, item, BLX_EPERM, "a delivered program needs a user");
+	} else if (!far->dial.has_privileges && needs_privileges(call->setup)) {
+		call_fail(far, item, BLX_EVERSION,
+			"blixard-agentd is too old for state_directory, groups, privileged_ports "
+			"and secret_env: restart blixard-agentd");
 	} else if (!far->dial.has_parts && needs_parts(call)) {
 		call_fail(far, item, BLX_EVERSION, NO_PARTS);
 	} else {

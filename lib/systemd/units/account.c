@@ -3,6 +3,7 @@
 
 #include "core/os/fd.h"
 #include "store/record/service/run_user.h"
+#include "systemd/units/presence.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,6 +12,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define ENTRY_SIZE 16384
@@ -46,6 +49,14 @@ static bool is_mapped(uid_t uid)
 	return len <= 0 || blx__uid_map_has(map, uid);
 }
 
+/* The sandbox of this process says nothing about the host's own mounts. */
+static bool is_read_only(void)
+{
+	struct statvfs fs;
+
+	return statvfs("/proc/1/root/etc/passwd", &fs) == 0 && (fs.f_flag & ST_RDONLY) != 0;
+}
+
 /* getpwnam(3): some modules report a missing entry as an error. */
 static bool has_failed(int errnum)
 {
@@ -78,6 +89,9 @@ static enum blx__account_state state_of_missing(const char *name, uid_t id)
 	}
 	if (group != NULL && group->gr_gid != id) {
 		return BLX__ACCOUNT_GROUP_TAKEN;
+	}
+	if (is_read_only()) {
+		return BLX__ACCOUNT_READ_ONLY;
 	}
 	return is_mapped(id) ? BLX__ACCOUNT_MISSING : BLX__ACCOUNT_UNMAPPED;
 }
@@ -120,6 +134,11 @@ bool blx__account_explain(
 		(void)snprintf(ret_text, size,
 			"cannot be made, because a local group has its name; add it with useradd");
 		return true;
+	case BLX__ACCOUNT_READ_ONLY:
+		(void)snprintf(ret_text, size,
+			"cannot be made, because /etc/passwd is read-only; declare it in the "
+			"host's configuration");
+		return true;
 	case BLX__ACCOUNT_UNMAPPED:
 		(void)snprintf(ret_text, size,
 			"cannot be made, because the container lacks its id %u; add it with "
@@ -128,5 +147,92 @@ bool blx__account_explain(
 		return true;
 	default:
 		return false;
+	}
+}
+
+/* ---- privileges ----------------------------------------------------------------- */
+
+static bool is_group_missing(const char *group)
+{
+	struct group *found = NULL;
+	char buffer[ENTRY_SIZE];
+	struct group entry;
+
+	return !has_failed(getgrnam_r(group, &entry, buffer, sizeof buffer, &found)) &&
+	       found == NULL;
+}
+
+/* A line of the host's list may name a user by number. A missing user gets its id with the start.
+ */
+static bool is_user(const char *user, uid_t uid)
+{
+	struct blx__account account;
+
+	if (user[strspn(user, "0123456789")] == '\0') {
+		return strtoul(user, NULL, 10) == uid;
+	}
+	blx__account_find(user, &account);
+	return account.uid == uid;
+}
+
+static void name_user(uid_t uid, char *ret_name, size_t size)
+{
+	struct passwd *found = NULL;
+	char buffer[ENTRY_SIZE];
+	struct passwd entry;
+
+	(void)getpwuid_r(uid, &entry, buffer, sizeof buffer, &found);
+	if (found != NULL && blx__rule_user.ok(found->pw_name)) {
+		(void)snprintf(ret_name, size, "%s", found->pw_name);
+	} else {
+		(void)snprintf(ret_name, size, "the id %u", (unsigned)uid);
+	}
+}
+
+static void explain_directory(
+	const char *user, const char *name, const char *mounts, char ret_why[BLX__ACCOUNT_WHY_SIZE])
+{
+	char path[sizeof BLX__STATE_DIR "/" + BLX_NAME_SIZE];
+	char owner[BLX__RUN_USER_SIZE];
+	struct stat status;
+
+	(void)snprintf(path, sizeof path, BLX__STATE_DIR "/%s", name);
+	if ((mounts != NULL && blx__mount_is_off_limits(mounts, path)) ||
+		(lstat(path, &status) != 0 && errno == ENOENT)) {
+		return;
+	}
+	if (mounts != NULL && (lstat(path, &status) != 0 || S_ISLNK(status.st_mode))) {
+		return;
+	}
+	if (stat(path, &status) != 0 || !S_ISDIR(status.st_mode)) {
+		(void)snprintf(ret_why, BLX__ACCOUNT_WHY_SIZE,
+			"cannot have %s, which is no directory, or is hidden from blixard-agentd",
+			path);
+	} else if (!is_user(user, status.st_uid)) {
+		name_user(status.st_uid, owner, sizeof owner);
+		(void)snprintf(ret_why, BLX__ACCOUNT_WHY_SIZE,
+			"cannot have %s, which belongs to %s; choose another state_directory, or "
+			"run chown -R",
+			path, owner);
+	}
+}
+
+/* The group of a user that is yet to be made comes with that user. */
+void blx__account_explain_privileges(const char *user, const struct blx__privileges *privileges,
+	const char *mounts, char ret_why[BLX__ACCOUNT_WHY_SIZE])
+{
+	ret_why[0] = '\0';
+	for (size_t i = 0; i < privileges->groups_count; i++) {
+		if (strcmp(privileges->groups[i], user) != 0 &&
+			is_group_missing(privileges->groups[i])) {
+			(void)snprintf(ret_why, BLX__ACCOUNT_WHY_SIZE,
+				"cannot have the group %s, which does not exist; install its "
+				"package, or run groupadd",
+				privileges->groups[i]);
+			return;
+		}
+	}
+	if (privileges->state_directory[0] != '\0') {
+		explain_directory(user, privileges->state_directory, mounts, ret_why);
 	}
 }

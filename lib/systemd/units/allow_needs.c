@@ -6,6 +6,7 @@
 #include "store/record/cluster/fence_agent.h"
 #include "store/record/deployment/vip.h"
 #include "store/record/service/driver_name.h"
+#include "store/record/service/privileges.h"
 #include "store/record/service/run_user.h"
 #include "store/record/service/unit_of.h"
 #include "store/record/table/names.h"
@@ -305,14 +306,31 @@ static void search_take_names(struct search *search, const json_t *record)
 	}
 }
 
+static void search_items(struct search *search, enum blx__allow_kind kind, const json_t *list)
+{
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		search_name(search, kind, string_of(json_array_get(list, i)));
+	}
+}
+
+static void search_privileges(struct search *search, const json_t *record)
+{
+	const char *name = string_of(json_object_get(record, "state_directory"));
+	char path[BLX__ALLOW_PATTERN_MAX];
+
+	(void)snprintf(path, sizeof path, BLX__STATE_DIR "/%s", name);
+	search_name(search, BLX__ALLOW_DIRECTORY, name[0] != '\0' ? path : "");
+	search_items(search, BLX__ALLOW_GROUP, json_object_get(record, "groups"));
+	if (json_is_true(json_object_get(record, "privileged_ports"))) {
+		search_name(search, BLX__ALLOW_CAPABILITY, BLX__PORTS_CAPABILITY);
+	}
+}
+
 static void search_data(struct search *search, const json_t *record)
 {
 	const json_t *data = json_object_get(record, "data");
-	const json_t *parts = json_object_get(record, "parts");
 
-	for (size_t i = 0; i < json_array_size(parts); i++) {
-		search_name(search, BLX__ALLOW_UNIT, string_of(json_array_get(parts, i)));
-	}
+	search_items(search, BLX__ALLOW_UNIT, json_object_get(record, "parts"));
 	family_set(&search->value, string_of(json_object_get(data, "path")), 0);
 	search_need(search, &(struct need){BLX__ALLOW_DATA, &search->value,
 				    string_of(json_object_get(data, "drbd")), false});
@@ -386,8 +404,10 @@ static void search_service(struct search *search, const char *name, const json_t
 	}
 	search_commands(search, record, command);
 	search_keys(search, BLX__ALLOW_ENV, json_object_get(record, "env"));
+	search_items(search, BLX__ALLOW_ENV, json_object_get(record, "secret_env"));
 	search_credentials(search, record, "secrets");
 	search_credentials(search, record, "files");
+	search_privileges(search, record);
 	search_data(search, record);
 	search_address(search, record);
 }

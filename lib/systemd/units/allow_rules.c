@@ -7,6 +7,7 @@
 #include "core/base/file_form.h"
 #include "core/base/launcher.h"
 #include "core/base/mem.h"
+#include "store/record/service/privileges.h"
 #include "store/record/table/names.h"
 #include "store/record/table/net.h"
 
@@ -18,7 +19,7 @@
 
 /* By enum blx__allow_kind, like the next. */
 static const char *const keywords[] = {"unit", "command", "user", "address", "env", "credential",
-	"data", "trust", "program", "exec", NULL};
+	"data", "trust", "program", "exec", "directory", "group", "capability", NULL};
 
 static const struct {
 	const char *form;
@@ -38,6 +39,11 @@ static const struct {
 	{"\"trust cluster\"", {NULL}},
 	{"\"program UNIT [user=NAME,...]\", such as program app.*.service user=app", {"", "user"}},
 	{"\"exec UNIT [user=NAME,...]\", such as exec app.*.service", {"", "user"}},
+	{"\"directory " BLX__STATE_DIR
+	 "/PATTERN [unit=PATTERN]\", such as directory " BLX__STATE_DIR "/shop",
+		{"unit"}},
+	{"\"group NAME [unit=PATTERN]\", such as group ssl-cert", {"unit"}},
+	{"\"capability " BLX__PORTS_CAPABILITY " [unit=PATTERN]\"", {"unit"}},
 };
 
 /* By enum blx__allow_owners. */
@@ -129,6 +135,14 @@ static bool pattern_ok(enum blx__allow_kind kind, const char *pattern)
 		return blx__net_parse(pattern, &net);
 	case BLX__ALLOW_USER:
 		return strspn(pattern, "0123456789") == strlen(pattern);
+	case BLX__ALLOW_DIRECTORY:
+		return strncmp(pattern, BLX__STATE_DIR "/", sizeof BLX__STATE_DIR) == 0 &&
+		       pattern[sizeof BLX__STATE_DIR] != '\0' &&
+		       strchr(pattern + sizeof BLX__STATE_DIR, '/') == NULL;
+	case BLX__ALLOW_GROUP: /* a wildcard would match groups that are as good as root */
+		return blx__rule_unix_group.ok(pattern);
+	case BLX__ALLOW_CAPABILITY:
+		return strcmp(pattern, BLX__PORTS_CAPABILITY) == 0;
 	case BLX__ALLOW_TRUST:
 		return strcmp(pattern, "cluster") == 0;
 	default:
@@ -254,7 +268,8 @@ static int line_parse(blx_reader *reader, struct line *line, blx_error *error)
 	if (rv == 0 && keywords[kind] == NULL && word != NULL) {
 		return blx_reader_fail(reader, 0,
 			"a line must be one pattern, or begin with unit, command, user, address, "
-			"env, credential, data, program, exec or trust, not",
+			"env, credential, data, program, exec, directory, group, capability or "
+			"trust, not",
 			line->pattern, keywords, error);
 	}
 	if (rv == 0 && !pattern_ok(line->kind, line->pattern)) {

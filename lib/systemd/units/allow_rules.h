@@ -11,6 +11,9 @@
  *	data PATTERN [drbd=NAME | copy=yes] [owners=names|numbers] [unit=PATTERN]
  *	program UNIT-PATTERN [user=PATTERN,...]
  *	exec UNIT-PATTERN [user=PATTERN,...]
+ *	directory /var/lib/PATTERN [unit=PATTERN]
+ *	group NAME [unit=PATTERN]
+ *	capability CAP_NET_BIND_SERVICE [unit=PATTERN]
  *	trust cluster
  *
  * The option unit= or service= is the line's scope: the line counts only for such units, or
@@ -40,7 +43,10 @@ enum blx__allow_kind {
 	BLX__ALLOW_DATA,
 	BLX__ALLOW_TRUST,
 	BLX__ALLOW_PROGRAM,
-	BLX__ALLOW_EXEC
+	BLX__ALLOW_EXEC,
+	BLX__ALLOW_DIRECTORY,
+	BLX__ALLOW_GROUP,
+	BLX__ALLOW_CAPABILITY
 };
 
 /* What a copy of data keeps of the owners of its files. */

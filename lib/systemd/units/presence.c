@@ -69,7 +69,7 @@ static bool is_point(const char *point, const char *path)
 
 /* proc(5): the fourth field is the root of the mount, the fifth its point, and the type follows
  * " - ". PrivateTmp= and ProtectHome= mount directories of systemd. */
-static bool is_off_limits(const char *mounts, const char *path)
+bool blx__mount_is_off_limits(const char *mounts, const char *path)
 {
 	char line[2 * PATH_MAX];
 
@@ -161,7 +161,7 @@ static enum blx__presence file_presence(const char *path, const char *mounts)
 	}
 	memcpy(walk.left, path, strlen(path) + 1);
 	while (walk.left[0] != '\0') {
-		if (!walk_down(&walk) || is_off_limits(mounts, walk.done)) {
+		if (!walk_down(&walk) || blx__mount_is_off_limits(mounts, walk.done)) {
 			return BLX__PRESENCE_UNKNOWN;
 		}
 		if (lstat(walk.done[0] != '\0' ? walk.done : "/", &status) != 0) {

@@ -6,6 +6,8 @@
 #ifndef BLX_SYS_PRESENCE_H
 #define BLX_SYS_PRESENCE_H
 
+#include <stdbool.h>
+
 enum blx__presence {
 	BLX__PRESENCE_UNKNOWN,
 	BLX__PRESENT,
@@ -23,6 +25,9 @@ char *blx__presence_read_mounts(void);
  * one that its sandbox has replaced.
  */
 enum blx__presence blx__program_presence(const char *path, const char *mounts);
+
+/* Returns whether such a file system is mounted at exactly that path. */
+bool blx__mount_is_off_limits(const char *mounts, const char *path);
 
 /* A numeric id needs no entry in the database. */
 enum blx__presence blx__user_presence(const char *name);

@@ -13,6 +13,7 @@
 #include "core/base/error.h"
 #include "core/base/list.h"
 #include "store/record/service/data.h"
+#include "store/record/service/privileges.h"
 #include "store/record/service/unit_lack.h"
 
 #include <blixard/unit.h>
@@ -163,7 +164,8 @@ struct blx__unit_watch {
 			      * installed */
 	const char *user;    /* as in the setup of that command */
 	bool is_delivered;   /* that setup would have a program_sha256 */
-	const char *address; /* floating address that the unit would have; may be NULL */
+	struct blx__privileges privileges; /* that its inputs would have */
+	const char *address;          /* floating address that the unit would have; may be NULL */
 	struct blx__unit_parts parts; /* that it would have; borrowed like the others */
 	bool gated;     /* the unit is exclusive: from the watch on, and for good, it starts
 			 * here only if the gate allows it, no matter who starts it */

@@ -25,6 +25,7 @@ int blx__unit_call_allowed(struct blx__unit_bus *bus, struct blx__unit_call *cal
 	int rv = blx__unit_command_allowed(bus, blx__unit_run_of_call(call), &as, error);
 
 	memcpy(doing->user, as.user, sizeof doing->user);
+	memcpy(doing->account, as.user, sizeof doing->account);
 	doing->awaits_user = as.is_asked;
 	doing->user_must_be_made = as.must_be_made;
 	return rv;
@@ -50,24 +51,28 @@ static void on_refused_read(struct blx__unit_read *read, const blx_unit_status *
 static void user_refuse(struct blx__doing *doing, int code, const char *why)
 {
 	if (doing->call->verb != BLX_UNIT_START || blx__bus_get(doing->manager->bus) == NULL) {
-		blx__doing_fail(doing, code, "the user %s %s", doing->user, why);
+		blx__doing_fail(doing, code, "the user %s %s", doing->account, why);
 		return;
 	}
 	(void)blx__error_set(&doing->error, code, "start %s: the user %s %s", doing->call->unit,
-		doing->user, why);
+		doing->account, why);
 	blx__doing_read(doing, on_refused_read);
 }
 
 static void user_take(struct blx__doing *doing, const struct blx__account *account)
 {
 	sd_bus *bus = blx__bus_get(doing->manager->bus);
+	/* A start tries once in any case, so the journal has the words of systemd-sysusers. */
+	bool is_missing = account->state == BLX__ACCOUNT_MISSING ||
+			  (account->state == BLX__ACCOUNT_READ_ONLY && !doing->has_made_user);
 	char why[128];
 
-	if (blx__account_explain(account, doing->user_must_be_made, why, sizeof why)) {
+	if (!is_missing &&
+		blx__account_explain(account, doing->user_must_be_made, why, sizeof why)) {
 		user_refuse(doing, BLX_EDEPENDENCY, why);
 	} else if (account->state == BLX__ACCOUNT_UNKNOWN) {
 		user_refuse(doing, BLX_EIO, "cannot be looked up");
-	} else if (account->state != BLX__ACCOUNT_MISSING) {
+	} else if (!is_missing) {
 		doing->awaits_user = false;
 		blx__doing_step(doing);
 	} else if (doing->has_made_user) {
@@ -76,7 +81,8 @@ static void user_take(struct blx__doing *doing, const struct blx__account *accou
 	} else if (bus == NULL) {
 		blx__doing_fail(doing, BLX_ECONNECT, "the service manager cannot be reached");
 	} else {
-		blx__doing_send(doing, blx__unit_account_message(doing->manager, bus, doing->user),
+		blx__doing_send(doing,
+			blx__unit_account_message(doing->manager, bus, doing->account),
 			blx__doing_on_job);
 	}
 }
@@ -116,11 +122,21 @@ void blx__doing_find_user(struct blx__doing *doing)
 		.work = {.run = lookup_run, .done = lookup_done, .data = lookup},
 		.bus = bus,
 		.doing = doing};
-	memcpy(lookup->name, doing->user, sizeof lookup->name);
+	memcpy(lookup->name, doing->account, sizeof lookup->name);
 	blx__list_init(&lookup->work.link);
 	doing->lookup = lookup;
 	bus->leaving++;
 	blx__env_submit(bus->env, BLX__QUEUE_HOST, &lookup->work);
+}
+
+void blx__doing_remake_user(struct blx__doing *doing, const char *user)
+{
+	(void)snprintf(doing->account, sizeof doing->account, "%s", user);
+	doing->awaits_user = true;
+	doing->user_must_be_made = false;
+	doing->has_made_user = false;
+	doing->has_remade_user = true;
+	blx__doing_step(doing);
 }
 
 /* Only the database tells the result: another start may have made the user meanwhile. */

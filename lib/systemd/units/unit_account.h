@@ -17,6 +17,9 @@ int blx__unit_call_allowed(
 
 /* Looks the user up. blx__doing_step() follows once doing->awaits_user is false. */
 void blx__doing_find_user(struct blx__doing *doing);
+/* Makes the user of a running unit again, and then repeats the step. Some hosts remove each user
+ * that their configuration does not declare. */
+void blx__doing_remake_user(struct blx__doing *doing, const char *user);
 /* The job of systemd-sysusers has ended. */
 void blx__doing_user_made(struct blx__doing *doing);
 /* The operation ends, so a lookup in flight loses it. */

@@ -23,6 +23,7 @@
 #include "systemd/units/unit_inputs.h"
 #include "systemd/units/unit_list.h"
 #include "systemd/units/unit_prepare_stop.h"
+#include "systemd/units/unit_privileges.h"
 
 #include <blixard/text.h>
 #include <ctype.h>
@@ -495,6 +496,42 @@ int blx__unit_input_allowed(const struct blx__unit_bus *bus, const char *unit, b
 		is_tied ? " unit=" : "", is_tied ? unit : "", bus->allow->path);
 }
 
+/* keyword begins the line of that kind. */
+static int privilege_allowed(const struct blx__unit_bus *bus, const char *unit,
+	enum blx__allow_kind kind, const char *keyword, const char *name, blx_error *error)
+{
+	if (blx__unit_is_vip(unit, NULL)) {
+		return blx__error_set(error, BLX_EPERM, "%s takes no %s", unit, keyword);
+	}
+	return allows(bus, kind, name, unit)
+		       ? 0
+		       : blx__error_set(error, BLX_EPERM,
+				 "this host does not allow the %s; add the line \"%s %s "
+				 "unit=%.64s\" to %s",
+				 keyword, keyword, name, unit, bus->allow->path);
+}
+
+int blx__unit_privileges_allowed(const struct blx__unit_bus *bus, const char *unit,
+	const struct blx__privileges *privileges, blx_error *error)
+{
+	char path[sizeof BLX__STATE_DIR "/" + sizeof privileges->state_directory];
+	int rv = 0;
+
+	if (privileges->state_directory[0] != '\0') {
+		(void)snprintf(
+			path, sizeof path, BLX__STATE_DIR "/%s", privileges->state_directory);
+		rv = privilege_allowed(bus, unit, BLX__ALLOW_DIRECTORY, "directory", path, error);
+	}
+	for (size_t i = 0; rv == 0 && i < privileges->groups_count; i++) {
+		rv = privilege_allowed(
+			bus, unit, BLX__ALLOW_GROUP, "group", privileges->groups[i], error);
+	}
+	return rv != 0 || !privileges->privileged_ports
+		       ? rv
+		       : privilege_allowed(bus, unit, BLX__ALLOW_CAPABILITY, "capability",
+				 BLX__PORTS_CAPABILITY, error);
+}
+
 static bool has_secrets(const struct blx__delivery *delivery)
 {
 	struct blx__reader inputs = delivery->inputs;
@@ -550,6 +587,9 @@ int blx__unit_inputs_allowed(struct blx__unit_bus *bus, const char *unit,
 			!blx__variable_is_port(input.name, input.text)) {
 			rv = blx__unit_input_allowed(
 				bus, unit, input.kind == BLX__INPUT_ENV, input.name, error);
+		}
+		if (rv == 0 && input.is_variable) {
+			rv = blx__unit_input_allowed(bus, unit, true, input.name, error);
 		}
 		if (rv == 0 && input.options != NULL) {
 			rv = readers_allowed(bus->allow, unit, delivery, &input, error);

@@ -7,6 +7,7 @@
 #include "systemd/units/unit_deferral.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_note.h"
+#include "systemd/units/unit_privileges.h"
 #include "systemd/units/unit_update.h"
 
 #include <stdarg.h>
@@ -129,6 +130,7 @@ void blx__doing_finish(struct blx__doing *doing)
 	doing->gating = NULL;
 	blx__unit_gater_reset(&doing->gater);
 	blx__doing_drop_lookup(doing);
+	blx__doing_drop_privileges(doing);
 	blx__doing_parts_drop(doing);
 	blx__doing_files_drop(doing);
 	blx__doing_drop_output(doing);
@@ -288,6 +290,9 @@ void blx__unit_call_begin(struct blx__unit_manager *manager, struct blx__unit_ca
 	(void)blx__timer_start_ms(manager->owner->env, &doing->timer, call->timeout_ms);
 	if (!runs_beside(call) && !makes_room(manager, call)) {
 		blx__doing_fail(doing, BLX_EBUSY, "another operation on this unit is in progress");
+		return;
+	}
+	if (!blx__doing_inherit_privileges(doing)) {
 		return;
 	}
 	blx__doing_revoke_permits(doing);

@@ -9,6 +9,7 @@
 #ifndef BLX_SYS_UNIT_CHECK_H
 #define BLX_SYS_UNIT_CHECK_H
 
+#include "store/record/service/privileges.h"
 #include "systemd/units/unit_impl.h"
 
 #define BLX__CHECK_CAUSE_SIZE 128
@@ -21,6 +22,9 @@ struct blx__check_run {
 	bool has_output; /* otherwise only its standard error is kept, by the journal */
 	int output_fd;   /* owned */
 	struct blx__timer trim;
+	/* What it shares with the unit that it checks (units/unit_privileges.h). */
+	struct blx__privileges privileges;
+	const char *secret_env_of; /* borrowed; the name of that unit; NULL: no secret variables */
 };
 
 /* Call before the message is made. A fence agent needs no call, because its output must not be

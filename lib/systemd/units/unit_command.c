@@ -211,7 +211,7 @@ bool blx__unit_hides_variables(const struct blx__unit_setup *setup, const char *
 		return false;
 	}
 	while (blx__delivery_next(&delivery.inputs, &input)) {
-		if (input.kind == BLX__INPUT_ENV &&
+		if ((input.kind == BLX__INPUT_ENV || input.is_variable) &&
 			(setup->user != NULL || blx__variable_loads_code(input.name))) {
 			return true;
 		}

@@ -7,6 +7,7 @@
 #include "systemd/units/unit_command.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_inputs.h"
+#include "systemd/units/unit_privileges.h"
 #include "systemd/units/unit_update.h"
 
 static bool has_inputs(const struct blx__doing *doing)
@@ -106,6 +107,7 @@ static void write_all(struct blx__doing *doing)
 
 	if (has_inputs(doing)) {
 		rv = write_inputs(doing, &error);
+		rv = rv != 0 ? rv : blx__doing_note_privileges(doing, &error);
 	} else {
 		blx__unit_inputs_remove(doing->manager, call->unit);
 	}
@@ -124,6 +126,15 @@ static void write_all(struct blx__doing *doing)
 	blx__doing_next(doing);
 }
 
+static void find_owners(struct blx__doing *doing)
+{
+	if (doing->delivery.has_files) {
+		blx__doing_find_owners(doing, write_all);
+	} else {
+		write_all(doing);
+	}
+}
+
 static void deliver(struct blx__doing *doing)
 {
 	blx_error error = BLX_ERROR_INIT;
@@ -133,10 +144,8 @@ static void deliver(struct blx__doing *doing)
 	}
 	if (has_inputs(doing) && blx__doing_check_delivery(doing, &error) != 0) {
 		blx__doing_fail(doing, error.code, "%s", error.message);
-	} else if (doing->delivery.has_files) {
-		blx__doing_find_owners(doing, write_all);
 	} else {
-		write_all(doing);
+		blx__doing_check_privileges(doing, find_owners);
 	}
 }
 

@@ -57,10 +57,13 @@ struct blx__doing {
 	struct blx__unit_call *call; /* borrowed */
 	enum step step;
 	char user[BLX__USER_NAME_SIZE];
-	bool awaits_user; /* units/unit_account.h, like the next three */
+	bool awaits_user;                  /* units/unit_account.h, like the next five */
+	char account[BLX__USER_NAME_SIZE]; /* the user that it awaits */
 	bool user_must_be_made;
 	bool has_made_user;
-	struct blx__user_lookup *lookup; /* in flight; NULL: none */
+	bool has_remade_user;
+	struct blx__user_lookup *lookup;                  /* in flight; NULL: none */
+	struct blx__privileges_lookup *privileges_lookup; /* likewise; units/unit_privileges.h */
 	sd_bus_slot *slot;
 	char *job;    /* owned; path of the job that is waited for */
 	bool skipped; /* systemd skipped the job */

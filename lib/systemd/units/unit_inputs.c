@@ -8,6 +8,7 @@
 #include "store/record/input/file_options.h"
 #include "systemd/units/files_dir.h"
 #include "systemd/units/input_secret.h"
+#include "systemd/units/secret_env.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -21,6 +22,7 @@ struct secrets {
 		size_t len;
 	} plain[BLX__SOURCES_MAX];
 	size_t count;
+	struct blx__secret_env env;
 };
 
 void blx__unit_inputs_dir(const struct blx__unit_manager *manager, const char *unit,
@@ -49,18 +51,6 @@ char *blx__unit_input_value(const struct blx__delivery *delivery, const struct b
 
 /* ---- files ---------------------------------------------------------------------- */
 
-/* In double quotes, systemd takes everything but these four characters literally. */
-static void append_variable(struct blx__buf *text, const char *name, const char *value)
-{
-	blx__buf_append(text, name, strlen(name));
-	blx__buf_append(text, "=\"", 2);
-	for (const char *at = value; *at != '\0'; at++) {
-		blx__buf_append(text, "\\", strchr("\"\\`$", *at) != NULL ? 1 : 0);
-		blx__buf_append(text, at, 1);
-	}
-	blx__buf_append(text, "\"\n", 2);
-}
-
 static void append_variables(struct blx__buf *text, const struct blx__delivery *delivery,
 	const struct blx__files_dir *dir)
 {
@@ -68,14 +58,14 @@ static void append_variables(struct blx__buf *text, const struct blx__delivery *
 	struct blx__input input;
 
 	if (delivery->has_files) {
-		append_variable(text, BLX__FILES_VARIABLE, dir->path);
+		blx__env_file_append(text, BLX__FILES_VARIABLE, dir->path);
 	}
 	while (blx__buf_ok(text) && blx__delivery_next(&inputs, &input)) {
 		BLX__CLEANUP_FREE char *value = NULL;
 
 		if (input.kind == BLX__INPUT_ENV) {
 			value = blx__unit_input_value(delivery, dir, &input);
-			append_variable(text, input.name, value != NULL ? value : "");
+			blx__env_file_append(text, input.name, value != NULL ? value : "");
 			text->failed |= value == NULL;
 		}
 	}
@@ -89,7 +79,7 @@ static int write_files(int dir_fd, const struct blx__delivery *delivery,
 	struct blx__input input;
 	struct blx__buf env;
 	size_t i = 0;
-	int rv = 0;
+	int rv = blx__secret_env_write(&secrets->env, dir_fd);
 
 	blx__buf_init(&env);
 	append_variables(&env, delivery, files);
@@ -125,7 +115,10 @@ static bool is_delivered(const struct blx__delivery *delivery, const char *name)
 			return true;
 		}
 	}
-	return strcmp(name, BLX__INPUTS_ENV_FILE) == 0;
+	return strcmp(name, BLX__INPUTS_ENV_FILE) == 0 ||
+	       (delivery->has_secret_env &&
+		       (strcmp(name, BLX__SECRET_ENV_FILE) == 0 ||
+			       strcmp(name, BLX__SECRET_ENV_LAUNCHED_FILE) == 0));
 }
 
 /* kept NULL: removes all files. */
@@ -173,7 +166,9 @@ static int write_dir(const struct blx__unit_manager *manager, const char *unit,
 	blx__unit_inputs_dir(manager, unit, dir);
 	blx__files_dir_init(&files, manager->owner->run_dir, manager->name, unit);
 	fd = open_dir(manager, dir);
-	refused = fd >= 0 && secrets->count > 0 ? blx__secret_dir_check(fd, dir, error) : 0;
+	refused = fd >= 0 && (secrets->count > 0 || delivery->has_secret_env)
+			  ? blx__secret_dir_check(fd, dir, error)
+			  : 0;
 	rv = fd >= 0 && refused == 0 ? write_files(fd, delivery, secrets, &files) : fd;
 	if (fd >= 0) {
 		(void)close(fd);
@@ -195,7 +190,7 @@ int blx__unit_inputs_write(const struct blx__unit_manager *manager, const char *
 	struct blx__reader inputs = delivery->inputs;
 	struct secrets secrets = {.count = 0};
 	struct blx__input input;
-	int rv = 0;
+	int rv = blx__secret_env_init(&secrets.env, delivery, error);
 
 	while (rv == 0 && blx__delivery_next(&inputs, &input)) {
 		if (input.kind == BLX__INPUT_SECRET && blx__input_is_credential(&input)) {
@@ -205,6 +200,7 @@ int blx__unit_inputs_write(const struct blx__unit_manager *manager, const char *
 		}
 	}
 	rv = rv != 0 ? rv : write_dir(manager, unit, delivery, &secrets, error);
+	blx__secret_env_finish(&secrets.env);
 	for (size_t i = 0; i < secrets.count; i++) {
 		blx__unsealed_free(secrets.plain[i].value, secrets.plain[i].len);
 	}

@@ -63,6 +63,10 @@ void blx__unit_inputs_remove(const struct blx__unit_manager *manager, const char
 int blx__unit_inputs_append(sd_bus_message *m, const struct blx__unit_manager *manager,
 	const char *unit, const struct blx__unit_setup *setup, const char *prefix);
 
+/* Likewise for what a check shares with its unit (units/unit_privileges.h). */
+struct blx__check_run;
+int blx__check_privileges_append(sd_bus_message *m, const struct blx__check_run *run);
+
 /* Writes the drop-in of an installed unit, and removes earlier ones. It has the inputs, unless
  * delivery is NULL, and orders the unit before another, unless before is empty. *ret_sum is the
  * checksum in its name; 0: there is no drop-in. */

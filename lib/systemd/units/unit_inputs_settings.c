@@ -8,12 +8,15 @@
 #include "core/os/text_file.h"
 #include "store/record/input/file_options.h"
 #include "store/record/table/names.h"
+#include "systemd/units/secret_env.h"
+#include "systemd/units/unit_check.h"
 #include "systemd/units/unit_gate_files.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <linux/capability.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -31,6 +34,74 @@ static uint64_t cpu_percent(const struct blx__delivery *delivery)
 	uint64_t percent = (delivery->cpu + 9) / 10;
 
 	return percent < PERCENT_MAX ? percent : PERCENT_MAX;
+}
+
+/* ---- privileges and secret variables -------------------------------------------- */
+
+/* Other services can read the directory only if they have the user's group. */
+#define STATE_DIRECTORY_MODE 0750
+
+static int append_rights(sd_bus_message *m, const struct blx__privileges *privileges)
+{
+	int rv = 0;
+
+	for (size_t i = 0; rv >= 0 && i < privileges->groups_count; i++) {
+		rv = sd_bus_message_append(
+			m, "(sv)", "SupplementaryGroups", "as", 1, privileges->groups[i]);
+	}
+	return rv < 0 || !privileges->privileged_ports
+		       ? rv
+		       : sd_bus_message_append(m, "(sv)", "AmbientCapabilities", "t",
+				 UINT64_C(1) << CAP_NET_BIND_SERVICE);
+}
+
+static int append_secret_env(sd_bus_message *m, const char *dir, const char *name)
+{
+	BLX__CLEANUP_FREE char *path = blx__strjoin(dir, "/", name);
+	uint64_t limit = BLX__SECRET_ENV_CORE_LIMIT;
+
+	return path != NULL
+		       ? sd_bus_message_append(m, "(sv)(sv)(sv)", "EnvironmentFiles", "a(sb)", 1,
+				 path, 0, "LimitCORE", "t", limit, "LimitCORESoft", "t", limit)
+		       : -ENOMEM;
+}
+
+/* dir has the unit's inputs. */
+static int append_privileges(
+	sd_bus_message *m, const struct blx__delivery *delivery, const char *dir, bool is_launched)
+{
+	const struct blx__privileges *privileges = &delivery->privileges;
+	int rv = append_rights(m, privileges);
+
+	if (rv >= 0 && privileges->state_directory[0] != '\0') {
+		rv = sd_bus_message_append(m, "(sv)(sv)", "StateDirectory", "as", 1,
+			privileges->state_directory, "StateDirectoryMode", "u",
+			STATE_DIRECTORY_MODE);
+	}
+	return rv < 0 || !delivery->has_secret_env
+		       ? rv
+		       : append_secret_env(m, dir,
+				 is_launched ? BLX__SECRET_ENV_LAUNCHED_FILE
+					     : BLX__SECRET_ENV_FILE);
+}
+
+/* With StateDirectory=, each probe would take back a directory that was given to another user. */
+int blx__check_privileges_append(sd_bus_message *m, const struct blx__check_run *run)
+{
+	char variable[sizeof "STATE_DIRECTORY=" + sizeof BLX__STATE_DIR "/" + BLX_NAME_SIZE];
+	char dir[BLX__INPUTS_PATH_SIZE];
+	int rv = append_rights(m, &run->privileges);
+
+	if (rv >= 0 && run->privileges.state_directory[0] != '\0') {
+		(void)snprintf(variable, sizeof variable, "STATE_DIRECTORY=" BLX__STATE_DIR "/%s",
+			run->privileges.state_directory);
+		rv = sd_bus_message_append(m, "(sv)", "Environment", "as", 1, variable);
+	}
+	if (rv < 0 || run->secret_env_of == NULL) {
+		return rv;
+	}
+	blx__unit_inputs_dir(run->manager, run->secret_env_of, dir);
+	return append_secret_env(m, dir, BLX__SECRET_ENV_FILE);
 }
 
 /* ---- transient units ------------------------------------------------------------ */
@@ -86,7 +157,7 @@ int blx__unit_inputs_append(sd_bus_message *m, const struct blx__unit_manager *m
 		rv = sd_bus_message_append(
 			m, "(sv)", "CPUQuotaPerSecUSec", "t", cpu_percent(&delivery) * 10000);
 	}
-	return rv;
+	return rv < 0 ? rv : append_privileges(m, &delivery, dir, prefix[0] != '\0');
 }
 
 /* ---- installed units ------------------------------------------------------------ */
@@ -106,6 +177,13 @@ static void add_inputs(const char *dir, const struct blx__delivery *delivery, st
 		  "EnvironmentFile=-");
 	blx__unit_add_escaped(text, dir, "\\*?[", "\\");
 	add(text, "/" BLX__INPUTS_ENV_FILE "\n");
+	if (delivery->has_secret_env) {
+		(void)snprintf(line, sizeof line, "LimitCORE=%d\n", BLX__SECRET_ENV_CORE_LIMIT);
+		add(text, line);
+		add(text, "EnvironmentFile=");
+		blx__unit_add_escaped(text, dir, "\\*?[", "\\");
+		add(text, "/" BLX__SECRET_ENV_FILE "\n");
+	}
 	while (blx__delivery_next(&inputs, &input)) {
 		if (blx__input_is_credential(&input)) {
 			add(text, "LoadCredential=");

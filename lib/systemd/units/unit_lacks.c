@@ -119,8 +119,10 @@ static const char *program_of(const struct blx__unit_facts *facts)
 void blx__unit_lacks_follow(struct blx__unit_lacks *lacks, const struct blx__unit_facts *facts)
 {
 	const struct blx__unit_watch *watch = lacks->watch;
+	struct blx__unit_need *before = lacks->privileges;
 	struct blx__unit_run_as as;
 	bool is_of_host;
+	bool is_allowed;
 
 	if (watch == NULL) {
 		return;
@@ -132,13 +134,17 @@ void blx__unit_lacks_follow(struct blx__unit_lacks *lacks, const struct blx__uni
 			lacks, BLX__NEED_USER, facts->exec.is_user_dynamic ? "" : facts->exec.user);
 		return;
 	}
-	(void)blx__unit_command_allowed(
-		lacks->manager->owner, blx__unit_run_of_watch(watch), &as, NULL);
+	is_allowed = blx__unit_command_allowed(
+			     lacks->manager->owner, blx__unit_run_of_watch(watch), &as, NULL) == 0;
 	is_of_host = watch->is_delivered ? watch->program[0] == '/'
 					 : !blx__unit_runs_nothing(watch->unit, watch->program);
 	need_set(lacks, BLX__NEED_PROGRAM, is_of_host ? watch->program : "");
 	need_set(lacks, as.is_asked ? BLX__NEED_ACCOUNT : BLX__NEED_USER, as.user);
 	lacks->user_must_be_made = as.must_be_made;
+	lacks->privileges = is_allowed ? blx__unit_need_get_privileges(
+						 lacks->manager->owner, as.user, &watch->privileges)
+				       : NULL;
+	blx__unit_need_put(before);
 }
 
 /* ---- the results ---------------------------------------------------------------- */
@@ -161,11 +167,18 @@ static const char *fault_of_program(enum blx__presence presence)
 static bool lacks_user(const struct blx__unit_lacks *lacks, char text[BLX__UNIT_LACK_TEXT_SIZE])
 {
 	const struct blx__unit_need *user = lacks->user;
+	const struct blx__need_privileges *privileges =
+		lacks->privileges != NULL ? lacks->privileges->privileges : NULL;
 	char why[120];
 
 	if (user != NULL && user->kind == BLX__NEED_ACCOUNT &&
 		blx__account_explain(&user->account, lacks->user_must_be_made, why, sizeof why)) {
 		(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE, "%.31s %s", user->name, why);
+		return true;
+	}
+	if (!is_lacking(user) && privileges != NULL && privileges->why[0] != '\0') {
+		(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE, "%.31s %.127s",
+			privileges->user[0] != '\0' ? privileges->user : "root", privileges->why);
 		return true;
 	}
 	(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE, "%s", is_lacking(user) ? user->name : "");
@@ -219,7 +232,8 @@ bool blx__unit_lacks_tell(const struct blx__unit_lacks *lacks)
 static bool is_unexamined(const struct blx__unit_lacks *lacks)
 {
 	return (lacks->program != NULL && !lacks->program->is_examined) ||
-	       (lacks->user != NULL && !lacks->user->is_examined);
+	       (lacks->user != NULL && !lacks->user->is_examined) ||
+	       (lacks->privileges != NULL && !lacks->privileges->is_examined);
 }
 
 bool blx__unit_lacks_are_pending(struct blx__unit_lacks *lacks)
@@ -303,6 +317,7 @@ void blx__unit_lacks_end(struct blx__unit_lacks *lacks)
 		blx__carrier_end(&lacks->carrier);
 		blx__unit_need_put(lacks->program);
 		blx__unit_need_put(lacks->user);
+		blx__unit_need_put(lacks->privileges);
 		*lacks = (struct blx__unit_lacks){.watch = NULL};
 	}
 }

@@ -11,8 +11,9 @@ struct blx__unit_lacks {
 	struct blx__unit_manager *manager; /* borrowed, like the next */
 	const char *of_parts; /* the owner may lend it: the part that the host lacks; empty: none */
 	struct blx__unit_watch *watch;
-	struct blx__unit_need *program; /* NULL: none is known; likewise the next */
+	struct blx__unit_need *program; /* NULL: none is known; likewise the next two */
 	struct blx__unit_need *user;
+	struct blx__unit_need *privileges;
 	bool user_must_be_made; /* the host's list allows no local account */
 	struct blx__carrier carrier;
 	/* Runs while the first report waits for the worker, and when a report is due. */

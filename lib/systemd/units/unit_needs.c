@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -40,6 +41,7 @@ static void need_free(struct blx__unit_needs *needs, struct blx__unit_need *need
 
 	blx__table_remove(&needs->by_name, &need->by_name);
 	blx__list_remove(&need->link);
+	blx__free(need->privileges);
 	blx__free(need);
 }
 
@@ -66,6 +68,9 @@ static void round_run(struct blx__work *work)
 			blx__account_find(need->name, &need->found_account);
 		} else if (need->kind == BLX__NEED_USER) {
 			need->found = blx__user_presence(need->name);
+		} else if (need->privileges != NULL && mounts != NULL) {
+			blx__account_explain_privileges(need->privileges->user,
+				&need->privileges->wanted, mounts, need->privileges->found_why);
 		} else if (mounts != NULL) {
 			need->found = blx__program_presence(need->name, mounts);
 		}
@@ -92,6 +97,12 @@ static void round_done(struct blx__work *work)
 
 		has_changed = has_changed || !need->is_examined || need->presence != need->found ||
 			      need->account.state != need->found_account.state;
+		if (need->privileges != NULL &&
+			strcmp(need->privileges->why, need->privileges->found_why) != 0) {
+			memcpy(need->privileges->why, need->privileges->found_why,
+				BLX__ACCOUNT_WHY_SIZE);
+			has_changed = true;
+		}
 		need->presence = need->found;
 		need->account = need->found_account;
 		need->is_examined = true;
@@ -118,6 +129,9 @@ static bool is_due(const struct blx__unit_need *need, unsigned round)
 					       ? ACCOUNT_ROUNDS
 					       : USER_ROUNDS) ==
 		       0;
+	}
+	if (need->privileges != NULL && need->is_examined) {
+		return round % USER_ROUNDS == 0;
 	}
 	return need->kind == BLX__NEED_PROGRAM || round % USER_ROUNDS == 0 ||
 	       need->presence != BLX__PRESENT;
@@ -211,6 +225,33 @@ struct blx__unit_need *blx__unit_need_get(
 		}
 	}
 	return need_make(needs, name, kind, hash);
+}
+
+struct blx__unit_need *blx__unit_need_get_privileges(
+	struct blx__unit_bus *bus, const char *user, const struct blx__privileges *privileges)
+{
+	char name[BLX__USER_NAME_SIZE + sizeof *privileges];
+	struct blx__need_privileges *own;
+	struct blx__unit_need *need;
+
+	if (privileges->state_directory[0] == '\0' && privileges->groups_count == 0) {
+		return NULL;
+	}
+	(void)snprintf(name, sizeof name, "%.63s/%s", user, privileges->state_directory);
+	for (size_t i = 0; i < privileges->groups_count; i++) {
+		(void)snprintf(name + strlen(name), sizeof name - strlen(name), "/%s",
+			privileges->groups[i]);
+	}
+	own = blx__calloc(1, sizeof *own);
+	need = own != NULL ? blx__unit_need_get(bus, name, BLX__NEED_PRIVILEGES) : NULL;
+	if (need == NULL || need->privileges != NULL) {
+		blx__free(own);
+		return need;
+	}
+	(void)snprintf(own->user, sizeof own->user, "%s", user);
+	own->wanted = *privileges;
+	need->privileges = own; /* a round begins only in a later turn of the loop */
+	return need;
 }
 
 void blx__unit_need_put(struct blx__unit_need *need)

@@ -14,8 +14,16 @@
 
 enum blx__need_kind {
 	BLX__NEED_PROGRAM,
-	BLX__NEED_USER,   /* of a unit's file, or of the host's list */
-	BLX__NEED_ACCOUNT /* a user that a definition asks for */
+	BLX__NEED_USER,      /* of a unit's file, or of the host's list */
+	BLX__NEED_ACCOUNT,   /* a user that a definition asks for */
+	BLX__NEED_PRIVILEGES /* the groups and the directory of a user */
+};
+
+struct blx__need_privileges {
+	char user[BLX__USER_NAME_SIZE];
+	struct blx__privileges wanted;
+	char why[BLX__ACCOUNT_WHY_SIZE];       /* as of blx__account_explain_privileges() */
+	char found_why[BLX__ACCOUNT_WHY_SIZE]; /* the worker's */
 };
 
 struct blx__unit_need {
@@ -27,13 +35,17 @@ struct blx__unit_need {
 	enum blx__presence presence;
 	enum blx__presence found; /* the worker's */
 	struct blx__account account;
-	struct blx__account found_account; /* the worker's */
+	struct blx__account found_account;       /* the worker's */
+	struct blx__need_privileges *privileges; /* owned; of that kind only */
 	char name[];
 };
 
 /* Returns the entry with one more user. NULL: the name is empty, or out of memory. */
 struct blx__unit_need *blx__unit_need_get(
 	struct blx__unit_bus *bus, const char *name, enum blx__need_kind kind);
+/* Likewise. NULL also if the host can lack none of these privileges. */
+struct blx__unit_need *blx__unit_need_get_privileges(
+	struct blx__unit_bus *bus, const char *user, const struct blx__privileges *privileges);
 /* NULL is allowed. The entry stays until the next round, for a watch that is renewed. */
 void blx__unit_need_put(struct blx__unit_need *need);
 

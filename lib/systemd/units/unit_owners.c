@@ -2,13 +2,16 @@
 /* Finds the ids of the owners of a unit's files. */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "store/record/service/run_user.h"
 #include "store/record/table/words.h"
+#include "systemd/units/unit_account.h"
 #include "systemd/units/unit_update.h"
 
 #include <grp.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #define ENTRY_SIZE 16384 /* for an entry of the databases of users and groups */
@@ -65,6 +68,7 @@ static void search_run(struct blx__work *work)
 		const char *group = files->names[i].group;
 
 		if (user[0] != '\0' && !find_user(user, &files->owners[i])) {
+			files->lacks_own_user = strcmp(user, files->user) == 0;
 			(void)blx__error_set(&files->error, BLX_EDEPENDENCY,
 				"this host has no user %s, who is to own a file", user);
 		} else if (group[0] != '\0' && !find_group(group, &files->owners[i].gid)) {
@@ -105,6 +109,8 @@ static void search_done(struct blx__work *work)
 	files->is_searching = false;
 	if (files->doing == NULL) {
 		files_free(files);
+	} else if (files->lacks_own_user && files->is_user_made && !files->doing->has_remade_user) {
+		blx__doing_remake_user(files->doing, files->user);
 	} else if (files->error.code != 0) {
 		blx__doing_fail(files->doing, files->error.code, "%s", files->error.message);
 	} else {
@@ -179,6 +185,9 @@ static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 	blx__reload_proof_init(&doing->files->proof, status, &read->facts,
 		doing->delivery.reload != NULL ? doing->delivery.reload : "",
 		blx__files_dir_was_restored(&doing->files->dir));
+	doing->files->is_user_made = doing->call->verb == BLX__UNIT_UPDATE &&
+				     blx__rule_user.ok(doing->files->user) &&
+				     read->facts.uid == blx__user_id(doing->files->user);
 	doing->files->up_us = read->facts.up_from;
 	search_begin(doing, read->facts.exec.is_user_dynamic);
 }

@@ -597,6 +597,7 @@ static sd_bus_message *check_message(struct blx__unit_manager *manager, sd_bus *
 		rv = add_draft(m, tested);
 	}
 	rv = rv < 0 ? rv : add_streams(m, agent, run);
+	rv = rv < 0 ? rv : blx__check_privileges_append(m, run);
 	if (rv >= 0 && user[0] != '\0') {
 		rv = sd_bus_message_append(m, "(sv)", "User", "s", user);
 	} else if (rv >= 0 && is_dynamic) {
@@ -626,6 +627,10 @@ sd_bus_message *blx__unit_account_message(
 		    : sd_bus_message_append(m, "(sv)(sv)(sv)", "Type", "s", "oneshot",
 			      "TimeoutStartUSec", "t", (uint64_t)60000000, "SyslogIdentifier", "s",
 			      BLX__ACCOUNT_TAG);
+	/* Otherwise it logs under its own name. */
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(
+			      m, "(sv)", "Environment", "as", 1, "SYSTEMD_LOG_TARGET=console");
 	return end(m, rv);
 }
 

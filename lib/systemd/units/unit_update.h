@@ -26,6 +26,7 @@ struct blx__doing_files {
 	struct blx__reload_process process; /* at the last poll of the proof */
 	bool is_awaiting;                   /* the daemon's answer, since reloaded_ms */
 	uint64_t reloaded_ms;
+	bool is_user_made; /* the unit runs with the id that the cluster gives its user */
 
 	/* The worker's, while is_searching. Each input with options has an item. */
 	struct blx__work work;
@@ -36,6 +37,7 @@ struct blx__doing_files {
 		char group[BLX__OWNER_NAME_SIZE];
 	} names[BLX__DIR_FILES_MAX];
 	struct blx__file_owner owners[BLX__DIR_FILES_MAX];
+	bool lacks_own_user; /* the error is about the unit's user */
 	blx_error error;
 };
 

@@ -38,6 +38,8 @@ if import('fs').is_dir(meson.project_source_root() / 'build-tools' / 'debian')
     'WHEEL': python_wheel.full_path(), 'BLIXARD_LIBRARY': link_blixard.full_path()}
   test('live-users', find_program('users.sh'), env: fresh_env + python_env,
     depends: [blixard_exe, agentd_exe, helper_exe, python_wheel], suite: 'live', timeout: 600)
+  test('live-application', find_program('application.sh'), env: fresh_env,
+    depends: [blixard_exe, agentd_exe, helper_exe], suite: 'live', timeout: 600)
   test('live-delivery', find_program('delivery.sh'), env: fresh_env,
     depends: [blixard_exe, agentd_exe, helper_exe], suite: 'live', timeout: 600)
   test('live-rollbacks', find_program('releases.sh'), args: ['1'], env: fresh_env,

@@ -13,11 +13,18 @@
 
 #define AMOUNT_MAX (UINT64_C(1) << 40) /* as in a record */
 
-/* A bit of an input's kind. An earlier blixard-agentd refuses it. */
+/* Bits of an input's kind. An earlier blixard-agentd refuses them. */
 #define HAS_OPTIONS 0x80U
+#define IS_VARIABLE 0x40U
 
-/* Likewise for the second of these. The name of the signal then follows the limits. */
-enum flags { IS_RESTART_PENDING = 1, HAS_RELOAD = 2, FLAGS = 3 };
+/* Likewise for all but the first of these. The name of the signal and the privileges then follow
+ * the limits. */
+enum flags {
+	IS_RESTART_PENDING = 1,
+	HAS_RELOAD = 2,
+	HAS_PRIVILEGES = 16,
+	FLAGS = IS_RESTART_PENDING | HAS_RELOAD | HAS_PRIVILEGES
+};
 
 static const char *dict_of(const struct blx__service *service, enum blx__input_kind kind)
 {
@@ -75,7 +82,8 @@ static void encode_string(struct blx__buf *buf, const char *text)
 
 void blx__delivery_encode_input(struct blx__buf *buf, const struct blx__input *input)
 {
-	blx__put_u8(buf, (uint8_t)(input->kind | (input->options != NULL ? HAS_OPTIONS : 0)));
+	blx__put_u8(buf, (uint8_t)(input->kind | (input->options != NULL ? HAS_OPTIONS : 0) |
+				   (input->is_variable ? IS_VARIABLE : 0)));
 	encode_string(buf, input->name);
 	encode_string(buf, input->text);
 	if (input->options != NULL) {
@@ -113,15 +121,21 @@ void blx__delivery_encode_head(
 	struct blx__buf *buf, const struct blx__service *service, const char *problem)
 {
 	const char *reload = blx__service_reload(service);
+	struct blx__privileges privileges;
 
+	blx__privileges_of(service, &privileges);
 	encode_string(buf, problem);
 	blx__put_u8(
 		buf, (uint8_t)((blx__service_is_restart_pending(service) ? IS_RESTART_PENDING : 0) |
-			       (reload != NULL ? HAS_RELOAD : 0)));
+			       (reload != NULL ? HAS_RELOAD : 0) |
+			       (blx__privileges_any(&privileges) ? HAS_PRIVILEGES : 0)));
 	blx__put_u64(buf, (uint64_t)blx__service_limit(service, "cpu"));
 	blx__put_u64(buf, (uint64_t)blx__service_limit(service, "memory"));
 	if (reload != NULL) {
 		encode_string(buf, reload);
+	}
+	if (blx__privileges_any(&privileges)) {
+		blx__privileges_encode(buf, &privileges);
 	}
 }
 
@@ -147,6 +161,8 @@ void blx__delivery_encode_inputs(
 				input.data = blx__item_value(item);
 				input.len = item->value_len;
 				input.options = blx__file_options_of(service, name);
+				input.is_variable = kind == BLX__INPUT_SECRET &&
+						    blx__secret_is_variable(service, name);
 			}
 			blx__delivery_encode_input(buf, &input);
 		}
@@ -190,7 +206,8 @@ bool blx__delivery_next(struct blx__reader *inputs, struct blx__input *ret_input
 		return false;
 	}
 	kind = blx__get_u8(inputs);
-	ret_input->kind = (enum blx__input_kind)(kind & ~HAS_OPTIONS);
+	ret_input->kind = (enum blx__input_kind)(kind & ~(HAS_OPTIONS | IS_VARIABLE));
+	ret_input->is_variable = (kind & IS_VARIABLE) != 0;
 	ret_input->name = decode_string(inputs, BLX__ENV_SIZE);
 	ret_input->text = decode_string(inputs, BLX__ENV_SIZE);
 	ret_input->options =
@@ -266,6 +283,12 @@ static bool are_options_valid(const struct blx__input *input)
 		       blx__file_form_parse(input->options, &form) == NULL);
 }
 
+static bool is_variable_valid(const struct blx__input *input)
+{
+	return !input->is_variable ||
+	       (input->kind == BLX__INPUT_SECRET && blx__rule_env.name.ok(input->name));
+}
+
 int blx__delivery_decode(const void *data, size_t len, struct blx__delivery *ret_delivery)
 {
 	static const struct {
@@ -287,6 +310,9 @@ int blx__delivery_decode(const void *data, size_t len, struct blx__delivery *ret
 		delivery.reload = decode_string(&reader, BLX_NAME_SIZE);
 		reader.failed = reader.failed || !blx__rule_reload_signal.ok(delivery.reload);
 	}
+	if ((flags & HAS_PRIVILEGES) != 0) {
+		blx__privileges_decode(&reader, &delivery.privileges);
+	}
 	delivery.inputs = reader;
 	while (blx__delivery_next(&reader, &input)) {
 		if (input.kind < BLX__INPUT_ENV || input.kind > BLX__INPUT_FILE ||
@@ -294,10 +320,11 @@ int blx__delivery_decode(const void *data, size_t len, struct blx__delivery *ret
 			/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): each has a rule */
 			!kinds[input.kind].rule->name.ok(input.name) ||
 			!kinds[input.kind].rule->value.ok(input.text) ||
-			!are_options_valid(&input)) {
+			!are_options_valid(&input) || !is_variable_valid(&input)) {
 			return BLX_EPROTO;
 		}
 		delivery.has_files |= input.options != NULL;
+		delivery.has_secret_env |= input.is_variable;
 	}
 	if (!blx__reader_done(&reader) || delivery.cpu > AMOUNT_MAX ||
 		delivery.memory > AMOUNT_MAX) {

@@ -9,6 +9,7 @@
 
 #include "core/base/codec.h"
 #include "store/record/input/inputs.h"
+#include "store/record/service/privileges.h"
 
 /* Of all secrets and files of a service. systemd takes 1 MiB of credentials for a unit. */
 #define BLX__DELIVERY_SOURCES_BYTES_MAX ((size_t)512 * 1024)
@@ -22,6 +23,7 @@ struct blx__input {
 	const uint8_t *data; /* the source's value in the store */
 	size_t len;
 	const char *options; /* input/file_options.h; NULL: it is a variable or a credential */
+	bool is_variable;    /* of a secret: the unit also gets it as the variable of that name */
 };
 
 struct blx__delivery {
@@ -30,7 +32,9 @@ struct blx__delivery {
 	bool is_restart_pending; /* so a unit that runs without inputs continues too */
 	uint64_t cpu;            /* limits in the units of the record; 0: none */
 	uint64_t memory;
-	bool has_files; /* some input has options */
+	bool has_files;      /* some input has options */
+	bool has_secret_env; /* some input is_variable */
+	struct blx__privileges privileges;
 	/* The name of the signal that follows a change of these. Empty: ExecReload=. NULL: none. */
 	const char *reload;
 	struct blx__reader inputs; /* for blx__delivery_next() */

@@ -6,6 +6,7 @@
 #include "store/record/input/file_options.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/service/ports.h"
+#include "store/record/service/privileges.h"
 #include "store/record/input/secret.h"
 
 #include <stdio.h>
@@ -83,7 +84,18 @@ int64_t blx__service_limit(const struct blx__service *service, const char *resou
 bool blx__service_has_inputs(const struct blx__service *service)
 {
 	return service->env[0] != '\0' || blx__service_has_sources(service) ||
-	       service->enforce_count > 0 || blx__service_auto_ports(service) > 0;
+	       service->enforce_count > 0 || blx__service_auto_ports(service) > 0 ||
+	       blx__service_has_privileges(service);
+}
+
+bool blx__secret_is_variable(const struct blx__service *service, const char *name)
+{
+	for (size_t i = 0; i < service->secret_env_count; i++) {
+		if (strcmp(service->secret_env[i], name) == 0) {
+			return true;
+		}
+	}
+	return false;
 }
 
 uint32_t blx__inputs_crc(uint32_t crc, const struct blx__service *service)
@@ -102,6 +114,10 @@ uint32_t blx__inputs_crc(uint32_t crc, const struct blx__service *service)
 		crc = blx__crc32c(
 			crc, service->ports, service->ports_count * sizeof service->ports[0]);
 	}
+	for (size_t i = 0; i < service->secret_env_count; i++) {
+		crc = blx__crc32c(crc, service->secret_env[i], strlen(service->secret_env[i]) + 1);
+	}
+	crc = blx__privileges_crc(crc, service);
 	return blx__file_options_crc(blx__crc32c(crc, limits, sizeof limits), service);
 }
 
@@ -124,9 +140,53 @@ static int check_enforce(const char *name, const struct blx__service *service, b
 	return 0;
 }
 
+static bool dict_has(const char *dict, const char *name)
+{
+	BLX__DICT_FOREACH (at, dict) {
+		if (strcmp(at, name) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static int check_secret_env(const char *name, const struct blx__service *service, blx_error *error)
+{
+	if (service->secret_env_count > 0 && service->reload) {
+		return blx__error_set(error, BLX_EINVAL,
+			"service %.64s: a reload cannot change a variable; remove \"reload\" or "
+			"\"secret_env\"",
+			name);
+	}
+	for (size_t i = 0; i < service->secret_env_count; i++) {
+		const char *variable = service->secret_env[i];
+
+		if (!variable_ok(variable)) {
+			return blx__error_set(error, BLX_EINVAL,
+				"service %.64s: secret_env: \"%s\" must be %s", name, variable,
+				blx__rule_env.name.must_be);
+		}
+		if (!dict_has(service->secrets, variable)) {
+			return blx__error_set(error, BLX_EINVAL,
+				"service %.64s: secret_env: it has no secret under the name %s; "
+				"add "
+				"\"secrets: {%s: SECRET}\"",
+				name, variable, variable);
+		}
+		if (dict_has(service->env, variable)) {
+			return blx__error_set(error, BLX_EINVAL,
+				"service %.64s: env and secret_env both set %s; remove one", name,
+				variable);
+		}
+	}
+	return 0;
+}
+
 int blx__inputs_check(const char *name, const struct blx__service *service, blx_error *error)
 {
-	if (blx__file_options_check(name, service, error) != 0) {
+	if (blx__file_options_check(name, service, error) != 0 ||
+		blx__privileges_check(name, service, error) != 0 ||
+		check_secret_env(name, service, error) != 0) {
 		return BLX_EINVAL;
 	}
 	if (!blx__service_has_inputs(service)) {

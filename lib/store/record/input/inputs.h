@@ -34,6 +34,9 @@ static inline bool blx__service_has_sources(const struct blx__service *service)
 
 bool blx__service_has_inputs(const struct blx__service *service);
 
+/* Returns whether "secret_env" has the name of that secret. */
+bool blx__secret_is_variable(const struct blx__service *service, const char *name);
+
 /* Continues a CRC-32C over the inputs in the record. Without inputs it returns crc. */
 uint32_t blx__inputs_crc(uint32_t crc, const struct blx__service *service);
 

@@ -56,13 +56,24 @@ void blx__preflight_run_of(
 	(void)snprintf(ret_run->user, sizeof ret_run->user, "%s", user);
 	(void)snprintf(ret_run->sha256, sizeof ret_run->sha256, "%s", service->program.sha256);
 	ret_run->may_mount = may_mount(service);
+	blx__privileges_valid_of(service, &ret_run->privileges);
 }
 
 json_t *blx__preflight_run_encode(const struct blx__preflight_run *run)
 {
-	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:b}", "manager", run->manager, "unit",
-		run->unit, "program", run->program, "user", run->user, "sha256", run->sha256,
-		"may_mount", run->may_mount);
+	const struct blx__privileges *privileges = &run->privileges;
+	json_t *groups = json_array();
+
+	for (size_t i = 0; i < privileges->groups_count; i++) {
+		if (json_array_append_new(groups, json_string(privileges->groups[i])) != 0) {
+			json_decref(groups);
+			return NULL;
+		}
+	}
+	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:b, s:s, s:o}", "manager", run->manager,
+		"unit", run->unit, "program", run->program, "user", run->user, "sha256",
+		run->sha256, "may_mount", run->may_mount, "state_directory",
+		privileges->state_directory, "groups", groups);
 }
 
 static bool take_string(const json_t *json, const char *key, char *to, size_t size)
@@ -76,6 +87,28 @@ static bool take_string(const json_t *json, const char *key, char *to, size_t si
 	return true;
 }
 
+/* An earlier client sends none. No host can lack "privileged_ports". */
+static bool take_privileges(const json_t *json, struct blx__privileges *to)
+{
+	const json_t *groups = json_object_get(json, "groups");
+
+	if (json_array_size(groups) > BLX__UNIX_GROUPS_MAX) {
+		return false;
+	}
+	for (; to->groups_count < json_array_size(groups); to->groups_count++) {
+		const char *group = json_string_value(json_array_get(groups, to->groups_count));
+
+		if (group == NULL || !blx__rule_unix_group.ok(group)) {
+			return false;
+		}
+		memcpy(to->groups[to->groups_count], group, strlen(group));
+	}
+	return json_string_length(json_object_get(json, "state_directory")) == 0 ||
+	       (take_string(
+			json, "state_directory", to->state_directory, sizeof to->state_directory) &&
+		       blx__rule_state_directory.ok(to->state_directory));
+}
+
 bool blx__preflight_run_decode(json_t *json, struct blx__preflight_run *ret_run)
 {
 	memset(ret_run, 0, sizeof *ret_run);
@@ -85,6 +118,7 @@ bool blx__preflight_run_decode(json_t *json, struct blx__preflight_run *ret_run)
 	       take_string(json, "program", ret_run->program, sizeof ret_run->program) &&
 	       take_string(json, "user", ret_run->user, sizeof ret_run->user) &&
 	       take_string(json, "sha256", ret_run->sha256, sizeof ret_run->sha256) &&
+	       take_privileges(json, &ret_run->privileges) &&
 	       blx__manager_driver(ret_run->manager) == NULL &&
 	       (ret_run->sha256[0] == '\0' || blx__rule_sha256.ok(ret_run->sha256));
 }
@@ -97,7 +131,10 @@ bool blx__preflight_is_due(const struct blx__service *target, const struct blx__
 	return blx__preflight_applies(target) &&
 	       (DIFFERS(unit) || DIFFERS(manager) || DIFFERS(user) || DIFFERS(program.sha256) ||
 		       DIFFERS(env) || DIFFERS(secrets) || DIFFERS(files) ||
-		       DIFFERS(file_options) || strcmp(target->command, stable->command) != 0 ||
+		       DIFFERS(file_options) || DIFFERS(secret_env) || DIFFERS(groups) ||
+		       DIFFERS(state_directory) ||
+		       target->privileged_ports != stable->privileged_ports ||
+		       strcmp(target->command, stable->command) != 0 ||
 		       strcmp(target->check.command, stable->check.command) != 0 ||
 		       strcmp(target->reload_test, stable->reload_test) != 0);
 }

@@ -13,6 +13,7 @@
 #ifndef BLX_RECORD_PREFLIGHT_H
 #define BLX_RECORD_PREFLIGHT_H
 
+#include "store/record/service/privileges.h"
 #include "store/record/table/structs.h"
 
 #include <jansson.h>
@@ -29,6 +30,7 @@ struct blx__preflight_run {
 	char user[BLX__RUN_USER_SIZE]; /* empty: the host's list decides */
 	char sha256[65];               /* of a delivered program; empty: none */
 	bool may_mount;                /* a part or a partner may bring the program along */
+	struct blx__privileges privileges;
 };
 
 /* Returns whether the service is a unit. Hosts have other checks for VMs and workloads. */

@@ -9,7 +9,7 @@
 /* What a host lacks for a unit, as bits. A unit that runs already is not stopped by any of them. */
 enum blx__unit_lack {
 	BLX__UNIT_LACKS_PROGRAM = 1, /* of its command, or of ExecStart=; so a start would fail */
-	BLX__UNIT_LACKS_USER = 2,    /* of the list's user=, or of User=; likewise */
+	BLX__UNIT_LACKS_USER = 2,    /* or that user's groups or state directory; likewise */
 	/* No interface that is up and has a carrier is in the network of its floating address. */
 	BLX__UNIT_LACKS_CARRIER = 4,
 	/* The guard has failed to start under a valid hold. That matters only to exclusive units.

@@ -203,6 +203,10 @@ enum blx__job_state {
 	BLX__JOB_LOST = 6
 };
 
+#define BLX__UNIX_GROUPS_MAX 8
+#define BLX__UNIX_GROUP_SIZE 33
+#define BLX__SECRET_ENV_MAX  32
+
 struct blx__service {
 	int state;                /* enum blx_service_state */
 	char node[BLX_NAME_SIZE]; /* that manages the service; empty: none */
@@ -244,6 +248,12 @@ struct blx__service {
 	struct blx__requests requests;
 	int killed; /* 1: its host reports that the last stop took SIGKILL */
 
+	/* Of its command (service/privileges.h). */
+	char state_directory[BLX_NAME_SIZE];
+	size_t groups_count;
+	char groups[BLX__UNIX_GROUPS_MAX][BLX__UNIX_GROUP_SIZE];
+	int privileged_ports;
+
 	struct blx__program program;
 	int awaits_program;       /* 1: its owner reports that it lacks that program */
 	char started_program[65]; /* the SHA-256 of the program that its owner started last */
@@ -267,7 +277,9 @@ struct blx__service {
 	char secrets[BLX__SOURCES_SIZE];
 	char files[BLX__SOURCES_SIZE];
 	size_t enforce_count;
-	char enforce[2][16]; /* "cpu", "memory" */
+	char enforce[2][16];     /* "cpu", "memory" */
+	size_t secret_env_count; /* the names among its secrets that are also variables */
+	char secret_env[BLX__SECRET_ENV_MAX][BLX_NAME_SIZE];
 	/* input/file_options.h */
 	char file_options[BLX__SOURCES_SIZE / 2]; /* packed as in table/dict.h */
 	int reload;

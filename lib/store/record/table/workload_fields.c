@@ -6,6 +6,7 @@
 #include "store/record/input/inputs.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/service/health_check.h"
+#include "store/record/service/privileges.h"
 #include "store/record/service/run_user.h"
 #include "store/record/service/program.h"
 #include "store/record/table/structs.h"
@@ -264,12 +265,22 @@ static const struct blx__field service_fields[] = {
 	{RULED(SERVICE, user, &blx__rule_user), ADDED(BLX__FORMAT_USERS),
 		DEFINED("The user that runs the command. Hosts make a missing one. Default: each "
 			"host's list decides; for a delivered program, blx-NAME.")},
+	{TEXTS(SERVICE, groups), ADDED(BLX__FORMAT_PRIVILEGES),
+		DEFINED("Supplementary groups of the command, such as ssl-cert.")},
+	{BOOL(SERVICE, privileged_ports), ADDED(BLX__FORMAT_PRIVILEGES),
+		DEFINED("The command may listen on ports below 1024 without being root.")},
+	{RULED(SERVICE, state_directory, &blx__rule_state_directory), ADDED(BLX__FORMAT_PRIVILEGES),
+		DEFINED("Each host makes /var/lib/NAME for the user of the command, and keeps it. "
+			"It "
+			"does not follow the service to another host.")},
 	{DICT(SERVICE, env, &blx__rule_env, BLX__ENV_MAX), ADDED(BLX__FORMAT_INPUTS),
 		.example = "{NAME: value}",
 		DEFINED("The variables of the unit. Each value is taken as it is written.")},
 	{DICT(SERVICE, secrets, &blx__rule_secrets, BLX__SOURCES_MAX), ADDED(BLX__FORMAT_INPUTS),
 		.option = "secret", .example = "{NAME: secret}",
 		DEFINED("For each credential of the unit, the name of a secret.")},
+	{TEXTS(SERVICE, secret_env), ADDED(BLX__FORMAT_PRIVILEGES),
+		DEFINED("The names among its secrets that the unit also gets as variables.")},
 	{DICT(SERVICE, files, &blx__rule_files, BLX__SOURCES_MAX), ADDED(BLX__FORMAT_INPUTS),
 		.option = "file", .example = "{NAME: /:files/path}",
 		DEFINED("For each credential of the unit, the path of a value.")},

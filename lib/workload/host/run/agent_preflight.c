@@ -120,6 +120,7 @@ static struct probe *probe_create(struct blx__agent *agent, const struct blx__pr
 		.program = run->program[0] != '\0' ? probe->run.program : NULL,
 		.user = run->program[0] != '\0' && run->user[0] != '\0' ? probe->run.user : NULL,
 		.is_delivered = run->program[0] != '\0' && run->sha256[0] != '\0',
+		.privileges = run->privileges,
 		.is_preflight = true,
 		.changed = on_changed,
 		.refused = on_refused,

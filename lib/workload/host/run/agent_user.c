@@ -33,10 +33,13 @@ static bool is_delivered(const struct blx__service *service)
 bool blx__agent_user_differs(
 	const struct blx__agent_entry *entry, const struct blx__service *service)
 {
+	struct blx__privileges privileges;
 	char user[BLX__RUN_USER_SIZE];
 
 	blx__service_run_user(entry->service, service, user);
+	blx__privileges_valid_of(service, &privileges);
 	return strcmp(user, entry->user.wanted) != 0 ||
+	       !blx__privileges_equal(&privileges, &entry->watch.privileges) ||
 	       is_delivered(service) != entry->watch.is_delivered;
 }
 
@@ -48,6 +51,7 @@ void blx__agent_user_watch(struct blx__agent_entry *entry, const struct blx__ser
 	blx__service_run_user(entry->service, service, entry->user.wanted);
 	entry->watch.user = entry->user.wanted[0] != '\0' ? entry->user.wanted : NULL;
 	entry->watch.is_delivered = is_delivered(service);
+	blx__privileges_valid_of(service, &entry->watch.privileges);
 }
 
 /* ---- the report ----------------------------------------------------------------- */

@@ -5,12 +5,12 @@
 
 #include "workload/host/run/agent_impl.h"
 
-/* Returns whether the service asks for another user than the watch does, or differs in whether its
- * program is delivered. */
+/* Returns whether the service asks for another user or other privileges than the watch does, or
+ * differs in whether its program is delivered. */
 bool blx__agent_user_differs(
 	const struct blx__agent_entry *entry, const struct blx__service *service);
-/* Gives both to the watch, with the service's program. A driver may send the watch again at any
- * time, so the three change only together. */
+/* Gives these to the watch, with the service's program. A driver may send the watch again at any
+ * time, so they change only together. */
 void blx__agent_user_watch(struct blx__agent_entry *entry, const struct blx__service *service);
 
 /* Notes what the record says of the user. */

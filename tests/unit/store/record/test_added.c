@@ -166,6 +166,33 @@ Test(added, fields_that_run_something_need_svc_once_all_members_know_them, .init
 	}
 }
 
+Test(added, privileges_and_secret_variables_begin_with_version_7, .init = begin, .fini = end)
+{
+	static const char *const fields[] = {"\"groups\":[\"adm\"]", "\"privileged_ports\":true",
+		"\"state_directory\":\"app\"", "\"secret_env\":[\"A\"]"};
+	const struct blx__item *before = put("/:services/plain", "{}");
+
+	for (size_t i = 0; i < 2 * sizeof fields / sizeof fields[0]; i++) {
+		uint32_t version = 6 + i % 2;
+		int expected = version == 6 ? BLX_EVERSION : 0;
+		struct blx__txn_line line;
+		bool decides = false;
+		char value[128];
+
+		(void)snprintf(
+			value, sizeof value, "{\"versions\":[{\"template\":{%s}}]}", fields[i / 2]);
+		line = line_of("/:deployments/app", value);
+		cr_assert_eq(blx__added_check_put(&line, version, NULL), expected, "%s", value);
+		(void)snprintf(value, sizeof value, "{%s}", fields[i / 2]);
+		line = line_of("/:services/app", value);
+		cr_assert_eq(blx__added_check_put(&line, version, NULL), expected, "%s", value);
+		cr_assert_eq(blx__rule_decides_run(
+				     before, put("/:services/app", value), version, &decides),
+			0);
+		cr_assert_eq(decides, version == 7, "%s", value);
+	}
+}
+
 #define COPY "\"copy_of\":\"app\",\"copy_digest\":1"
 
 Test(added, a_client_cannot_change_a_later_field_of_a_copy_once_all_know_it, .init = begin,

@@ -186,3 +186,24 @@ Test(allow_check, a_missing_file_and_wrong_services_are_errors, .init = begin, .
 	cr_assert_eq(blx__allow_check(path, "[]", &json, NULL), BLX_EINVAL);
 	cr_assert_null(json);
 }
+
+Test(allow_check, each_privilege_needs_a_line_that_allows_no_more, .init = begin, .fini = end)
+{
+	static const char *const invalid[] = {"group *\n", "group 0\n",
+		"capability CAP_SYS_ADMIN\n", "directory /etc\n", "directory /var/lib/\n",
+		"directory /var/lib/a/b\n"};
+	const char *services = "{\"app\":{\"secrets\":{\"A\":\"a\"},\"secret_env\":[\"A\"],"
+			       "\"state_directory\":\"shop\",\"groups\":[\"adm\"],"
+			       "\"privileged_ports\":true}}";
+
+	lacks("app.service\ncredential A\ngroup adm unit=other.service\n", services,
+		"env A unit=app.service\n"
+		"directory /var/lib/shop unit=app.service\n"
+		"group adm unit=app.service\n"
+		"capability CAP_NET_BIND_SERVICE unit=app.service\n");
+	lacks("trust cluster\n", services, "");
+	for (size_t i = 0; i < sizeof invalid / sizeof invalid[0]; i++) {
+		check(invalid[i], services);
+		says("\"valid\":false");
+	}
+}
