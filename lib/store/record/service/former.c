@@ -10,7 +10,11 @@
 
 #include <string.h>
 
-static const char *const kept_fields[] = {"program", "command", "user", "env", NULL};
+/* With the next state directory, the former user would make it, and the next user could not have
+ * it.
+ */
+static const char *const kept_fields[] = {
+	"program", "command", "user", "groups", "privileged_ports", "state_directory", "env", NULL};
 
 /* A copy is replaced by one of another version, and each run of a job takes the present one. */
 static bool needs_former(const struct blx__service *service)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The former definition of a single service: the program, command, user and variables with which
- * it has last run. Its owner copies them to started_definition while they are still the record's.
- * Hosts start them in place of a definition whose program has not arrived, or that a job holds back
- * (clearance.h). A stop ends that. Secrets and files are always those of the present definition, so
- * the former one reaches nothing that was taken from the service. Pure.
+ * The former definition of a single service: the program, command, user, privileges and variables
+ * with which it has last run. Its owner copies them to started_definition while they are still the
+ * record's. Hosts start them in place of a definition whose program has not arrived, or that a job
+ * holds back (clearance.h). A stop ends that. Secrets and files are always those of the present
+ * definition, so the former one reaches nothing that was taken from the service. Pure.
  */
 #ifndef BLX_RECORD_FORMER_H
 #define BLX_RECORD_FORMER_H

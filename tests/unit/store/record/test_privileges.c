@@ -3,6 +3,7 @@
 
 #include "store/record/input/delivery_parts.h"
 #include "store/record/service/definition.h"
+#include "store/record/service/former.h"
 #include "store/record/table/fields.h"
 #include "support/test.h"
 
@@ -76,6 +77,19 @@ Test(privileges, each_change_needs_a_restart)
 			cr_assert_neq(digests[i], digests[k], "%zu and %zu", i, k);
 		}
 	}
+}
+
+Test(privileges, a_former_definition_starts_with_its_own)
+{
+	static char former[BLX__FORMER_SIZE];
+
+	define(COMMAND "\"after\":[\"job\"],\"state_directory\":\"old\",\"privileged_ports\":true");
+	cr_assert_eq(blx__former_encode(&service, former), 0);
+	define(COMMAND "\"after\":[\"job\"],\"state_directory\":\"new\",\"groups\":[\"adm\"]");
+	memcpy(service.started_definition, former, sizeof former);
+	cr_assert(blx__former_restore(&service));
+	cr_assert_str_eq(service.state_directory, "old");
+	cr_assert(service.privileged_ports && service.groups_count == 0);
 }
 
 /* input may be NULL. */
