@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define KEY_SIZE 24
 
@@ -53,6 +54,12 @@ static struct blx__silence find(struct blx__group *system, unsigned from, uint64
 
 /* ---- the record ------------------------------------------------------------------ */
 
+/* The key of a silence is a member's id. The key of a lag has a further word (member/lagging.c). */
+static bool is_silence(const char *key)
+{
+	return strchr(key, ' ') == NULL;
+}
+
 static bool inherit(const char *key, struct blx__checkpoint *span, void *data)
 {
 	struct blx__silences *silences = data;
@@ -60,7 +67,9 @@ static bool inherit(const char *key, struct blx__checkpoint *span, void *data)
 
 	for (unsigned i = 0; i < silences->count; i++) {
 		if (silences->list[i].id == id) {
-			silences->list[i].inherited_ns = span->since_ns;
+			if (is_silence(key)) {
+				silences->list[i].inherited_ns = span->since_ns;
+			}
 			return true;
 		}
 	}
@@ -94,7 +103,8 @@ static bool is_still_silent(const char *key, struct blx__checkpoint *span, void 
 	struct blx__silence silence = find(system, 0, id);
 
 	return blx__group_member(system, id) != NULL &&
-	       (silence.heard_ns <= span->since_ns || is_long(system, &silence));
+	       (!is_silence(key) || silence.heard_ns <= span->since_ns ||
+		       is_long(system, &silence));
 }
 
 static void record(struct blx__group *system, const struct blx__silence *silence)

@@ -17,7 +17,7 @@ struct blx__lagging {
 	bool is_own;        /* this member lags */
 	uint64_t behind_ns; /* since when it hears a leader and lacks its entries; 0: it does not */
 
-	uint64_t followed_ns; /* when this member last did not lead */
+	uint64_t followed_ns; /* the leader time at which this member last did not lead */
 
 	/* The index that was committed one period ago, and the next such. Followers keep them too,
 	 * so that an election forgives no lag. */

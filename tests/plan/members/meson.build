@@ -23,6 +23,7 @@ foreach name, faults : {
     'elections': ['no-checkpoint'],
     'handover': ['no-handover'],
     'idle': ['endless'],
+    'lag': ['no-checkpoint'],
     'lease': ['no-checkpoint', 'no-haste'],
     'long-lease': ['leader-only'],
     'outage': ['no-pause'],
