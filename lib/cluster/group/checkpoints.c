@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/checkpoints_impl.h"
 
+#include "cluster/group/checkpoints_read.h"
 #include "cluster/group/impl.h"
 #include "cluster/group/version.h"
 #include "core/base/assert.h"
@@ -217,6 +218,41 @@ void blx__checkpoints_follow(struct blx__group *system)
 	}
 }
 
+/* Returns whether the item is a record of this era. The reader is then at its first line. */
+static bool record_open(const struct blx__group *system, const struct blx__item *item,
+	struct blx__reader *ret_reader)
+{
+	uint64_t era;
+
+	*ret_reader = blx__reader_of(blx__item_value(item), item->value_len);
+	return blx__checkpoints_decode_era(ret_reader, &era) && era == blx__checkpoints_era(system);
+}
+
+static uint64_t since_of(
+	const struct blx__checkpoints_page *page, const struct blx__checkpoint_line *line)
+{
+	return page->applied_ns - line->spent_ms * BLX__NS_PER_MS;
+}
+
+void blx__checkpoints_read(struct blx__group *system, enum blx__checkpoint_kind kind,
+	void (*visit)(const char *key, uint64_t since_ns, void *data), void *data)
+{
+	const struct blx__item *item = record_of(system, kind);
+	struct blx__checkpoint_line line;
+	struct blx__reader reader;
+
+	PRE(kind < BLX__CHECKPOINT_LEASE);
+
+	if (blx__group_version(system) < BLX__FORMAT_LEADER_CLOCK || item == NULL ||
+		!record_open(system, item, &reader)) {
+		return;
+	}
+	blx__checkpoints_follow(system);
+	while (blx__checkpoints_decode_line(&reader, &line)) {
+		visit(line.key, since_of(&system->checkpoints.pages[kind], &line), data);
+	}
+}
+
 /* Returns false if out of memory. A line in the wrong page would bar no renewal. */
 static bool load_page(struct blx__group *system, unsigned number)
 {
@@ -226,11 +262,9 @@ static bool load_page(struct blx__group *system, unsigned number)
 	const struct blx__item *item = record_of(system, number);
 	struct blx__checkpoint_line line;
 	struct blx__reader reader;
-	uint64_t era;
 
 	INVARIANT(item != NULL && item->mod_revision == page->revision);
-	reader = blx__reader_of(blx__item_value(item), item->value_len);
-	if (blx__checkpoints_decode_era(&reader, &era) && era == system->checkpoints.era) {
+	if (record_open(system, item, &reader)) {
 		while (blx__checkpoints_decode_line(&reader, &line) &&
 			page_of(&system->checkpoints, kind, line.key) == page) {
 			struct blx__checkpoints_entry *entry = find_or_add(system, page, line.key);
@@ -238,7 +272,7 @@ static bool load_page(struct blx__group *system, unsigned number)
 			if (entry == NULL) {
 				return false;
 			}
-			entry->span.since_ns = page->applied_ns - line.spent_ms * BLX__NS_PER_MS;
+			entry->span.since_ns = since_of(page, &line);
 			entry->is_stored = true;
 		}
 	}

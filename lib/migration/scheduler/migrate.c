@@ -594,8 +594,9 @@ static void step_each(const struct blx__scene *scene, struct blx__moves *moves, 
 				blx__scene_service_of(scene, scene->migrations[i]->record.service),
 			.moves = moves};
 
+		/* The leader of the system group records this wait for all shard groups. */
 		if (step.seen->record.state == BLX_MIGRATION_PREPARING) {
-			(void)blx__migration_preparing_ns(&step);
+			(void)blx__migration_is_late(&step, 0);
 		}
 		if ((step.seen->record.state == BLX_MIGRATION_PREPARING) == is_preparing &&
 			(step.service == NULL || !step.service->notes->moved) &&

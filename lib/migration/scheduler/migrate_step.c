@@ -166,12 +166,6 @@ static bool is_of_former_cluster(const struct blx__migration_step *step, const c
 	return node != NULL && node->facts.member == BLX__MEMBER_RECOVERED;
 }
 
-int64_t blx__migration_preparing_ns(const struct blx__migration_step *step)
-{
-	return blx__waits_elapsed(
-		step->scene->waits, BLX__WAIT_PREPARING, step->seen->id, step->seen->revision);
-}
-
 bool blx__migration_is_late(const struct blx__migration_step *step, int64_t grace_ms)
 {
 	const struct blx__migration *record = &step->seen->record;

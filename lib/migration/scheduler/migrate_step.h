@@ -50,7 +50,4 @@ bool blx__migration_is_overruled(const struct blx__migration_step *step, struct 
  * come from an earlier move of this pass, which can still fail. */
 bool blx__migration_awaits_pass(const struct blx__migration_step *step, bool fits);
 
-/* Returns for how long the migration has waited for its target. The first call begins the wait. */
-int64_t blx__migration_preparing_ns(const struct blx__migration_step *step);
-
 #endif

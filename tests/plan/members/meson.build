@@ -28,6 +28,7 @@ foreach name, faults : {
     'long-lease': ['leader-only'],
     'outage': ['no-pause'],
     'pauses': [],
+    'preparing-sharded': ['no-resume'],
     'promotion': ['old-era'],
     'quota': [],
     'renewed-host': ['old-checkpoint'],

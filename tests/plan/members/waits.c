@@ -9,6 +9,7 @@
 #include "support/script.h"
 
 #include <jansson.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,6 +23,7 @@ static struct {
 	uint64_t period_ns;
 	uint64_t due_ns;
 	uint64_t lease;
+	char migration[BLX_ID_SIZE];
 	uint64_t revision; /* as noted */
 } waits;
 
@@ -137,6 +139,20 @@ static void promote(char **args)
 	must(blx_region_promote(waits.client, BLX_REGION_FORCE, 0, &waits.error));
 }
 
+static void migrate(char **args)
+{
+	must(blx_service_migrate(
+		waits.client, "web", args[0], NULL, waits.migration, &waits.error));
+}
+
+static void separate_leaders(char **args)
+{
+	const struct blx__replica *replica = blx__shards_replica(&hosts[0].member->node->shards, 1);
+
+	must(blx_leader_transfer(
+		waits.client, blx__group_is_leader(replica->group) ? "n2" : "n1", 0, &waits.error));
+}
+
 static const struct script_command phrases[] = {
 	{"when n1 and n2 take turns to lead every * ms", repeat_transfers},
 	{"when the follower among n1 and n2 is paused every * ms", repeat_pauses},
@@ -144,6 +160,8 @@ static const struct script_command phrases[] = {
 	{"when a client gets a lease of * ms", grant},
 	{"when the client renews its lease", renew},
 	{"when an operator deploys *", deploy}, /* a definition, in JSON */
+	{"when an operator migrates web to *", migrate},
+	{"when the two groups get different leaders", separate_leaders},
 	{"when the cluster is demoted and promoted", promote},
 	{"when each sync takes * ms", slow_disks},
 	{"when the revision is noted", note_revision},
@@ -193,6 +211,24 @@ static bool has_no_checkpoint(char **args)
 {
 	return blx__tree_count_at(
 		       blx__group_inside(group_of(0)).tree, (const uint8_t *)":waits", 6) == 0;
+}
+
+static bool is_migrating(char **args)
+{
+	char path[BLX_ID_SIZE + 32];
+	blx_value *value = NULL;
+	int code;
+
+	(void)snprintf(path, sizeof path, "/:migrations/%s", waits.migration);
+	code = blx_get(waits.client, path, NULL, &value, NULL, &waits.error);
+	blx_value_free(value);
+	must(code == BLX_ENOENT ? 0 : code);
+	return code == 0;
+}
+
+static bool has_ended_migration(char **args)
+{
+	return !is_migrating(args);
 }
 
 /* Returns whether a list of the JSON text has an object with these two values. Frees the text. */
@@ -246,6 +282,8 @@ static const struct {
 } facts[] = {
 	{"the lease exists", has_lease},
 	{"the lease has ended", has_ended_lease},
+	{"the migration goes on", is_migrating},
+	{"the migration has ended", has_ended_migration},
 	{"nothing is written", is_idle},
 	{"there is no checkpoint", has_no_checkpoint},
 	{"the health of * is *", has_health},

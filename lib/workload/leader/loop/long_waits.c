@@ -2,6 +2,7 @@
 #include "workload/leader/loop/long_waits.h"
 
 #include "cluster/group/checkpoints.h"
+#include "cluster/group/checkpoints_read.h"
 #include "cluster/group/group.h"
 #include "cluster/group/leader_time.h"
 #include "cluster/group/silences.h"
@@ -15,6 +16,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+/* A leader that lags in a shard group hands over well within this many election timeouts. */
+#define CATCH_UP_TIMEOUTS 30
 
 static int64_t patience_ns_of(const struct blx__long_waits *long_waits)
 {
@@ -276,27 +280,44 @@ static bool is_superseded(
 	return wait->progress > recorded->progress || wait->since_ns <= recorded->since_ns;
 }
 
+static void resume(struct blx__waits *waits, const struct blx__leader_wait *recorded)
+{
+	struct blx__leader_wait *wait = blx__waits_find(waits, recorded->kind, recorded->name);
+	int64_t elapsed_ns = waits->now_ns - recorded->since_ns;
+
+	if (wait != NULL && is_superseded(recorded, wait)) {
+		return;
+	}
+	wait = blx__waits_begin(waits, recorded->kind, recorded->name, recorded->cause,
+		elapsed_ns > 0 ? elapsed_ns : 0);
+	if (wait != NULL) {
+		wait->progress = recorded->progress;
+	}
+}
+
 static bool resume_one(const char *key, struct blx__checkpoint *checkpoint, void *data)
 {
-	struct blx__waits *waits = data;
-	int64_t elapsed_ns = waits->now_ns - (int64_t)checkpoint->since_ns;
 	struct blx__leader_wait recorded;
-	struct blx__leader_wait *wait;
 
 	if (!key_decode(key, &recorded)) {
 		return false;
 	}
 	recorded.since_ns = (int64_t)checkpoint->since_ns;
-	wait = blx__waits_find(waits, recorded.kind, recorded.name);
-	if (wait != NULL && is_superseded(&recorded, wait)) {
-		return true;
-	}
-	wait = blx__waits_begin(waits, recorded.kind, recorded.name, recorded.cause,
-		elapsed_ns > 0 ? elapsed_ns : 0);
-	if (wait != NULL) {
-		wait->progress = recorded.progress;
-	}
+	resume(data, &recorded);
 	return true;
+}
+
+/* The checkpoint may be outdated. It counts only while the migration has the revision in its key,
+ * which proves that the wait has gone on. */
+static void resume_preparing(const char *key, uint64_t since_ns, void *data)
+{
+	struct blx__leader_wait recorded;
+
+	if (key_decode(key, &recorded) && recorded.kind == BLX__WAIT_PREPARING) {
+		INVARIANT(blx__wait_kind_has_revision(recorded.kind));
+		recorded.since_ns = (int64_t)since_ns;
+		resume(data, &recorded);
+	}
 }
 
 void blx__long_waits_resume(struct blx__long_waits *long_waits)
@@ -304,7 +325,10 @@ void blx__long_waits_resume(struct blx__long_waits *long_waits)
 	struct blx__waits *waits = &long_waits->reconcile->waits;
 	uint64_t loads = blx__checkpoints_loads(long_waits->group);
 
-	if (loads != 0 && loads != long_waits->loads) {
+	if (long_waits->reconcile->term == BLX__RECONCILE_REMOTE) {
+		blx__checkpoints_read(
+			long_waits->group, BLX__CHECKPOINT_DECISION, resume_preparing, waits);
+	} else if (loads != 0 && loads != long_waits->loads) {
 		long_waits->loads = loads;
 		blx__checkpoints_retain(
 			long_waits->group, BLX__CHECKPOINT_DECISION, resume_one, waits);
@@ -312,20 +336,43 @@ void blx__long_waits_resume(struct blx__long_waits *long_waits)
 	}
 }
 
+/* A new leader's replica of a shard group may still lack the record of an inherited wait. If that
+ * record is gone indeed, its checkpoint matches no revision, and does no harm meanwhile. */
+static bool may_lack_record(
+	const struct blx__long_waits *long_waits, const struct blx__leader_wait *wait)
+{
+	const struct blx__reconcile *reconcile = long_waits->reconcile;
+
+	return reconcile->scene.share.is_sharded && blx__wait_kind_has_revision(wait->kind) &&
+	       wait->length_ns == 0 &&
+	       (uint64_t)reconcile->waits.now_ns <
+		       reconcile->elected_ns +
+			       CATCH_UP_TIMEOUTS * blx__group_timeout_ns(long_waits->group);
+}
+
 /* A wait that is over keeps its checkpoint, or the next leader would begin it again. */
 static bool goes_on(const char *key, struct blx__checkpoint *checkpoint, void *data)
 {
-	const struct blx__reconcile *reconcile = data;
+	struct blx__long_waits *long_waits = data;
+	const struct blx__reconcile *reconcile = long_waits->reconcile;
 	const struct blx__leader_wait *wait;
 	struct blx__leader_wait recorded;
 
 	wait = key_decode(key, &recorded)
 		       ? blx__waits_find(&reconcile->waits, recorded.kind, recorded.name)
 		       : NULL;
-	return wait != NULL && wait->cause == recorded.cause &&
-	       wait->progress == recorded.progress &&
-	       wait->since_ns <= (int64_t)checkpoint->since_ns &&
-	       !blx__wait_has_lost_record(wait, &reconcile->scene);
+	if (wait == NULL || wait->cause != recorded.cause || wait->progress != recorded.progress ||
+		wait->since_ns > (int64_t)checkpoint->since_ns) {
+		return false;
+	}
+	if (!blx__wait_has_lost_record(wait, &reconcile->scene)) {
+		return true;
+	}
+	if (!may_lack_record(long_waits, wait)) {
+		return false;
+	}
+	long_waits->has_young = true;
+	return true;
 }
 
 static void record_wait(struct blx__long_waits *long_waits, const struct blx__leader_wait *wait)
@@ -367,8 +414,8 @@ static void record_table(struct blx__long_waits *long_waits)
 	long_waits->revision = reconcile->scene.revision;
 	long_waits->changes = waits->changes;
 	long_waits->has_young = false;
-	blx__checkpoints_retain(long_waits->group, BLX__CHECKPOINT_DECISION, goes_on, reconcile);
-	blx__checkpoints_retain(long_waits->group, BLX__CHECKPOINT_COPY, goes_on, reconcile);
+	blx__checkpoints_retain(long_waits->group, BLX__CHECKPOINT_DECISION, goes_on, long_waits);
+	blx__checkpoints_retain(long_waits->group, BLX__CHECKPOINT_COPY, goes_on, long_waits);
 	while ((wait = blx__waits_next(waits, wait, &bucket)) != NULL) {
 		record_wait(long_waits, wait);
 	}

@@ -3,7 +3,7 @@
  * Gives the long waits of the control loop their checkpoints (cluster/group/checkpoints.h), and
  * takes over those of earlier leaders: the silences of hosts, the wait after a recovery, and the
  * table of decide/waits.h. A leader that steps down also hands the silences over (handover.h). For
- * the leader of the system group. Loop thread only.
+ * the leader of the system group; that of a shard group only reads. Loop thread only.
  */
 #ifndef BLX_LEADER_LONG_WAITS_H
 #define BLX_LEADER_LONG_WAITS_H
@@ -29,7 +29,7 @@ struct blx__long_waits {
 	int64_t compared_ns;
 	uint64_t revision; /* of the store */
 	uint64_t changes;  /* of the table */
-	bool has_young;    /* some wait was too young for a checkpoint */
+	bool has_young;    /* some wait was too young to get a checkpoint, or to lose it */
 };
 
 void blx__long_waits_finish(struct blx__long_waits *long_waits);

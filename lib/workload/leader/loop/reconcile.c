@@ -476,7 +476,7 @@ static void look(
 	reconcile->is_current = reconcile->is_current ||
 				(!scene->share.is_remote && reconcile->ops->is_current != NULL &&
 					reconcile->ops->is_current(reconcile->data));
-	if (!scene->share.is_remote && reconcile->ops->resume_waits != NULL) {
+	if (reconcile->ops->resume_waits != NULL) {
 		reconcile->ops->resume_waits(reconcile->data);
 	}
 	if ((scene->share.is_remote && !scene->share.is_sharded) ||

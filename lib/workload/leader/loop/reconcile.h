@@ -54,8 +54,8 @@ struct blx__reconcile_ops {
 	/* Returns the boot that asks for the host's lease, which another boot has. 0: none. The
 	 * function may be NULL. */
 	int64_t (*waiting_boot)(const char *name, void *data);
-	/* These three may be NULL. The last two are called before and after each pass of the leader
-	 * of the system group. */
+	/* These three may be NULL. The second is called before each pass, and the third after each
+	 * pass of the leader of the system group. */
 	struct blx__recorded_silence (*recorded)(const char *name, void *data);
 	void (*resume_waits)(void *data);
 	void (*record_waits)(void *data);
