@@ -26,3 +26,13 @@ when 3 s pass
 when the process of schema exits with 0
 when the record of app says restart 1
 then app runs on c as /2/serve 5000 within 5 s
+
+# The hosts keep that program also if the definition changes while the service has no host.
+then app is ready within 10 s
+when host c shuts down
+then app runs nowhere within 20 s
+when 5 s pass
+when downloads of @3 on all fail
+when the record of app says program @3
+when host c boots
+then app runs on c as /2/serve 5000 within 60 s

@@ -97,7 +97,7 @@ static void check_restart(struct exam *exam, const char *name, const json_t *ser
 	} else if (json_is_true(json_object_get(service, "awaits_program"))) {
 		blx__exam_add(exam, WARNING, PROGRAM_LOST,
 			"the service %s keeps its former program, because its host lacks the "
-			"defined one; it cannot fail over until a node has that",
+			"defined one; it cannot migrate or be restarted until a node has that",
 			name);
 	} else {
 		blx__exam_add(exam, WARNING,

@@ -215,7 +215,8 @@ void blx__agent_delivery_report(const struct blx__agent_entry *entry, const stru
 	/* A service that only moves may need its program on the next host. */
 	if (step->seen == BLX_SERVICE_STOPPED && !entry->wish.owned &&
 		(service->wanted != BLX_SERVICE_RUNNING ||
-			!blx__service_has_former_program(service))) {
+			!(blx__service_has_former_program(service) ||
+				blx__former_has_program(service, service->started_program)))) {
 		memset(service->started_program, 0, sizeof service->started_program);
 	} else if (delivery->is_known || step->seen == BLX_SERVICE_RUNNING) {
 		memcpy(service->started_program, delivery->started,
