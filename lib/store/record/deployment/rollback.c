@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/deployment/rollback.h"
 
+#include "core/base/assert.h"
 #include "store/record/deployment/binding.h"
 #include "store/record/deployment/serial.h"
 
@@ -97,6 +98,8 @@ struct blx__rollback blx__rollback_choose(
 	unsigned equals = find_equals(deployment, is_of_definition);
 	size_t change = deployment->versions_count - 1; /* the version that has made the last one */
 	bool is_done;
+
+	PRE(change < BLX__VERSIONS_MAX);
 
 	while (change > 0 && (equals >> (change - 1) & 1) != 0) {
 		change--;
