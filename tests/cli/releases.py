@@ -76,6 +76,14 @@ class History(Releasing):
         self.blixard("deploy", "set", "app", "--", "/opt/by-hand")
         self.assertNotIn("release", self.json("status", "app", code=None))
 
+    def test_a_deployment_that_is_defined_anew_by_hand_has_no_release(self):
+        self.apply(site("v1"))
+        self.blixard("deploy", "rm", "app")
+        self.blixard("deploy", "define", "app", "--copies", "0", "--", "/opt/by-hand")
+        self.assertNotIn("release", self.json("status", "app", code=None))
+        self.apply({"services": {"ahead": {"copies": 0}}, "files": {"large": {"content": "x" * 40000}}})
+        self.assertEqual(self.json("status", "ahead", code=None)["release"]["number"], 2)
+
     def test_a_label_is_one_short_line(self):
         for label in ("", "a\nb", "x" * 101):
             done = self.blixard("apply", "-", "--label", label, stdin=json.dumps(site("v1")), code=2)

@@ -64,11 +64,16 @@ static json_t *side_value(enum side side, const blx_list_entry *entry)
 		return json_stringn_nocheck(entry->value, entry->value_len);
 	}
 	change = json_loadb(entry->value, entry->value_len, 0, NULL);
-	if (json_is_object(change)) {
-		return change;
+	if (!json_is_object(change)) {
+		json_decref(change);
+		change = json_object();
 	}
-	json_decref(change);
-	return json_object();
+	if (json_object_set_new(change, "revision", json_integer((json_int_t)entry->revision)) !=
+		0) {
+		json_decref(change);
+		return NULL;
+	}
+	return change;
 }
 
 /* Returns -1 if out of memory. */

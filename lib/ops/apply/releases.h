@@ -21,7 +21,8 @@ enum side {
 
 /* Zeroed memory has no releases. */
 struct releases {
-	/* Owned. For each section, {NAME: {NUMBER: {SIDE: value}}}. A change is an object. The
+	/* Owned. For each section, {NAME: {NUMBER: {SIDE: value}}}. A change is an object, with
+	 * the "revision" of its key. The
 	 * other sides are strings, or true if their values were not read. */
 	json_t *entries[SECTIONS];
 	int64_t count;                      /* the number of the last release of any client */

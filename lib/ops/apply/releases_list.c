@@ -193,6 +193,22 @@ static json_t *releases_shown(const struct releases *releases, const json_t *dep
 	return root;
 }
 
+/* A deployment that was removed by hand, and defined again, has nothing of the earlier releases,
+ * although its versions have the same numbers. A release that is written ahead precedes the record
+ * that it adds. */
+static void history_drop_before(const struct releases *releases, json_t *history, uint64_t created)
+{
+	for (size_t i = 0; i < releases->kept; i++) {
+		json_t *change = blx__release_side(history, releases->numbers[i], SIDE_CHANGE);
+
+		if ((uint64_t)integer_of(change, "revision") < created &&
+			!(blx__field_is(change, "action", "add") &&
+				json_object_get(change, "ahead") != NULL)) {
+			(void)json_object_del(change, "version");
+		}
+	}
+}
+
 /* Sets the versions of each deployment that a release has changed. */
 static int deployments_read(
 	json_t *deployments, const struct releases *releases, struct pager *pager, blx_error *error)
@@ -202,12 +218,14 @@ static int deployments_read(
 	while (rv == 0 && releases->entries[SECTION_DEPLOYMENTS] != NULL &&
 		blx__pager_next(pager, error)) {
 		const blx_list_entry *entry = &pager->entry;
-		json_t *record =
-			json_object_get(releases->entries[SECTION_DEPLOYMENTS], entry->name) != NULL
-				? json_loadb(entry->value, entry->value_len, 0, NULL)
-				: NULL;
+		json_t *history =
+			json_object_get(releases->entries[SECTION_DEPLOYMENTS], entry->name);
+		json_t *record = history != NULL
+					 ? json_loadb(entry->value, entry->value_len, 0, NULL)
+					 : NULL;
 		json_t *versions = json_object_get(record, "versions");
 
+		history_drop_before(releases, history, entry->create_revision);
 		if (versions != NULL && json_object_set(deployments, entry->name, versions) != 0) {
 			rv = blx__error_set(error, BLX_ENOMEM, "list releases: out of memory");
 		}

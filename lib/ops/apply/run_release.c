@@ -55,11 +55,12 @@ static json_t *about_create(const struct run *run)
 	if (gmtime_r(&now, &utc) != NULL) {
 		(void)strftime(created_at, sizeof created_at, "%Y-%m-%dT%H:%M:%SZ", &utc);
 	}
-	return json_pack("{s:s, s:o, s:s, s:O*, s:O*, s:o*}", "label",
+	return json_pack("{s:s, s:o, s:s, s:O*, s:O*, s:o*, s:o*}", "label",
 		run->opts.label != NULL ? run->opts.label : blx__field_string(rollback, "label"),
 		"author", author_create(), "created_at", created_at, "rollback_to",
 		json_object_get(rollback, "to"), "rollback_of", json_object_get(rollback, "name"),
-		"follows_failed", failed != 0 ? json_integer(failed) : NULL);
+		"follows_failed", failed != 0 ? json_integer(failed) : NULL, "ahead",
+		run->release.place == RELEASE_AHEAD ? json_true() : NULL);
 }
 
 /* ---- writing ----------------------------------------------------------------------- */
@@ -193,6 +194,20 @@ static int run_read_version(struct run *run)
 	return rv;
 }
 
+static int run_list_writes(struct run *run)
+{
+	struct release *release = &run->release;
+	json_t *about = about_create(run);
+
+	json_decref(release->writes);
+	release->writes = about != NULL ? blx__release_writes(&run->plan, &release->earlier, about,
+						  run->stopped)
+					: NULL;
+	json_decref(about);
+	return release->writes != NULL ? 0
+				       : blx__error_set(run->error, BLX_ENOMEM, "out of memory");
+}
+
 static int run_describe(struct run *run)
 {
 	struct release *release = &run->release;
@@ -202,7 +217,6 @@ static int run_describe(struct run *run)
 	int64_t count = release->earlier.count;
 	int rv = blx__releases_read(
 		&release->earlier, run->client, &opts, 1U << SIDE_AFTER, run->error);
-	json_t *about;
 
 	if (rv != 0) {
 		return rv;
@@ -215,14 +229,7 @@ static int run_describe(struct run *run)
 	}
 	release->overtaken += release->writes != NULL && count != release->earlier.count;
 	run_trim(run, 1, release->earlier.count); /* or a stray key would join this release */
-	about = about_create(run);
-	json_decref(release->writes);
-	release->writes = about != NULL ? blx__release_writes(&run->plan, &release->earlier, about,
-						  run->stopped)
-					: NULL;
-	json_decref(about);
-	return release->writes != NULL ? 0
-				       : blx__error_set(run->error, BLX_ENOMEM, "out of memory");
+	return run_list_writes(run);
 }
 
 /* With shards, the release would turn the transaction of one group into one over two. */
@@ -260,7 +267,8 @@ int blx__run_prepare_release(struct run *run)
 		}
 	} else if (rv == 0 && release->place != RELEASE_NOWHERE) {
 		release->place = RELEASE_AHEAD;
-		rv = run_write_ahead(run);
+		rv = run_list_writes(run); /* they now say that they are ahead */
+		rv = rv != 0 ? rv : run_write_ahead(run);
 	}
 	if (is_refusal(rv)) {
 		release->place = RELEASE_NOWHERE;
