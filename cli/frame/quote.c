@@ -5,9 +5,12 @@
 
 #include "../../lib/ops/base/entry.h"
 
+#include <ctype.h>
+
 #define TIMEOUT_MS     3000 /* for each step */
 #define ENTRIES        200  /* are read, because most of systemd's own are left out */
 #define SHOWN_MAX      10
+#define TRACE_MAX      40 /* with an error that precedes them */
 #define BYTES_MAX      (4U << 20)
 #define LINE_MAX_BYTES 400
 
@@ -184,11 +187,42 @@ static void entry_print(const struct ctx *ctx, const json_t *entry)
 	}
 }
 
+static bool has_error(const json_t *entry)
+{
+	static const char *const words[] = {"error", "exception", "panic", "fatal"};
+	char message[LINE_MAX_BYTES];
+
+	message[blx__entry_message(entry, "", message, sizeof message - 1)] = '\0';
+	for (char *at = message; *at != '\0'; at++) {
+		*at = (char)tolower((unsigned char)*at);
+	}
+	for (size_t i = 0; message[0] != ' ' && message[0] != '\t' && i < COUNT(words); i++) {
+		if (out_says(message, words[i])) {
+			return !is_of_check(entry);
+		}
+	}
+	return false;
+}
+
+/* Many runtimes print an error before its stack trace, whose lines are indented. So if the last
+ * lines name no error, the quote begins at the last line that does. */
+static size_t entries_begin(const json_t *entries, size_t end)
+{
+	size_t usual = end > SHOWN_MAX ? end - SHOWN_MAX : 0;
+
+	for (size_t i = end; i-- > 0 && end - i <= TRACE_MAX;) {
+		if (has_error(json_array_get(entries, i))) {
+			return i < usual ? i : usual;
+		}
+	}
+	return usual;
+}
+
 /* The last failure of a check is shown however much the service has written since. */
 static void entries_print(const struct ctx *ctx, const json_t *entries, const struct origin *origin)
 {
 	size_t end = entries_end(entries, origin);
-	size_t begin = end > SHOWN_MAX ? end - SHOWN_MAX : 0;
+	size_t begin = entries_begin(entries, end);
 	size_t check = end;
 
 	if (end == 0) {
