@@ -46,7 +46,7 @@ if dep_http.found()
       'dashboard/page_events.c', 'dashboard/page_usage.c', 'dashboard/sampler.c'),
     custom_target('page', input: files('http/page/index.html', 'http/page/page.css', 'http/page/page.js',
         'http/page/details.js', 'http/page/dom.js', 'http/page/overview.js', 'http/page/lists.js',
-        'http/page/actions.js', 'http/page/causes.js'),
+        'http/page/actions.js', 'http/page/causes.js', 'http/page/releases.js'),
       output: 'page.inc', command: [embed, '@INPUT@'], capture: true)]
 else
   ops_sources += files('http/http_none.c')

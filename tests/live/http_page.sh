@@ -111,6 +111,15 @@ answers 400 "unknown kind" "$viewer" 'show?kind=tokens&name=web'
 answers 400 "from 0 to 1000" "$inspector" 'logs?kind=services&name=web&lines=1001'
 answers 404 "" "$inspector" 'logs?kind=services&name=web'
 
+echo "-- the applications leave out what the cluster derives, and have their releases"
+echo '{services: {shipped: {wanted: stopped}}, jobs: {once: {suspended: true}}}' | on a apply - --label abc >/dev/null
+gives "$viewer" 'list?kind=services&search=once' .matched 1
+gives "$viewer" 'list?kind=services&search=once&defined=1' .matched 0
+gives "$viewer" 'list?kind=services&search=shipped&defined=1' .matched 1
+gives "$viewer" releases '[.entries.shipped.release, .releases[0].label]' '[1,"abc"]'
+on a job rm once >/dev/null
+on a svc rm shipped >/dev/null
+
 echo "-- events have no earlier definition, and a member without the function has no usage"
 on a svc set db --env PASSWORD=old >/dev/null
 on a svc set db --env PASSWORD=new >/dev/null

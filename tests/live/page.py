@@ -172,6 +172,32 @@ visit("Nodes", "n2")
 blixard("svc", "rm", "shop")
 shows(r"CPUs used \d", "Status")
 
+print("-- the command quotes an error that a long stack trace follows")
+blixard("svc", "define", "shop", "--", "/bin/sh", "-c", "echo TypeError: no db; seq -f '    at frame %g' 20; exit 1")
+blixard("svc", "start", "shop")
+until(lambda: "TypeError: no db" in subprocess.run(
+    [os.environ["BLIXARD"], "--socket", DIR / "h1/sock", "status", "shop"], capture_output=True, text=True).stderr,
+    lambda: "the quote lacks the error")
+blixard("svc", "stop", "shop", "--wait")
+blixard("svc", "rm", "shop")
+
+print("-- the overview opens with the applications and their releases")
+for label in "abc123", "def456":
+    blixard("apply", "-", "--label", label, "--wait", input=f"""services: {{app: {{copies: 2,
+        command: [/bin/sh, -c, 'echo {label}; exec sleep inf'], update: {{healthy_for: 100ms}}}}}}""")
+visit("Overview")
+shows(r"database service Ready 1/1 n1 .* app deployment Ready 2/2 n\d, n\d 2 def456", "Applications")
+assert "app." not in text("Applications")
+shows(r"2 def456 .* app \(command\) 1 abc123 .* \+app", "Releases")
+picture("page-releases")
+press("app", '[aria-label="Applications"]')
+shows("Release 2 def456 Version 2", "Rollout")
+shows("2 Complete .* 2 def456 .* 1 Complete .* 1 abc123", "Versions")
+shows("Running", "Events")
+assert not re.search("fails|host_", text("Events")), text("Events")
+blixard("deploy", "stop", "app", "--wait")
+blixard("deploy", "rm", "app")
+
 print("-- why a service is not placed")
 blixard("svc", "define", "large", "--memory", "16GiB", "--", "/bin/sleep", "infinity")
 visit("Services", "large")

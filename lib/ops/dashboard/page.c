@@ -4,6 +4,7 @@
 #include "core/base/error.h"
 #include "ops/dashboard/board.h"
 
+#include <blixard/apply.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -67,6 +68,18 @@ int blx__page_shards(blx_client *client, const json_t *query, json_t **ret_json,
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = PAGE_READ_MS};
 	char *text;
 	int rv = blx_shard_status(client, &opts, &text, error);
+
+	if (rv == 0) {
+		*ret_json = blx__page_parse(text);
+	}
+	return rv;
+}
+
+int blx__page_releases(blx_client *client, const json_t *query, json_t **ret_json, blx_error *error)
+{
+	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = PAGE_READ_MS};
+	char *text;
+	int rv = blx_release_list(client, &opts, &text, error);
 
 	if (rv == 0) {
 		*ret_json = blx__page_parse(text);

@@ -21,6 +21,8 @@ page_function blx__page_board;
 page_function blx__page_list;
 /* The record or the status of kind and name; a service or a VM with "verdict" and "cause". */
 page_function blx__page_show;
+/* blx_release_list(). */
+page_function blx__page_releases;
 /* blx_shard_status(). */
 page_function blx__page_shards;
 /* [{"node", "fits", "reasons"}], for kind and name. */

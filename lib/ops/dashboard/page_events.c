@@ -3,6 +3,7 @@
 #include "core/base/error.h"
 #include "ops/dashboard/page.h"
 
+#include <blixard/definition.h>
 #include <blixard/history.h>
 #include <stdio.h>
 
@@ -24,7 +25,8 @@ static bool says_how_it_runs(const char *field)
 	return false;
 }
 
-static json_t *event_of(const json_t *change)
+/* defined has the fields of a definition. Members write the others as they go. */
+static json_t *event_of(const json_t *change, const json_t *defined)
 {
 	static const char *const copied[] = {"time", "subject", "operation", "created", "cause"};
 	const char *slash = strrchr(blx__field_string(change, "path"), '/');
@@ -41,10 +43,14 @@ static json_t *event_of(const json_t *change)
 		if (says_how_it_runs(field)) {
 			(void)json_object_set(json_object_get(event, "values"), field,
 				json_object_get(value, "to"));
-		} else {
+		} else if (json_object_get(defined, field) != NULL) {
 			(void)json_array_append_new(
 				json_object_get(event, "others"), json_string(field));
 		}
+	}
+	if (blx__field_is(json_object_get(json_object_get(change, "fields"), "readiness"), "from",
+		    "Ready")) {
+		(void)json_object_set_new(event, "was_ready", json_true());
 	}
 	return event;
 }
@@ -55,6 +61,7 @@ int blx__page_events(blx_client *client, const json_t *query, json_t **ret_json,
 	const char *name = blx__field_string(query, "name");
 	char pattern[sizeof SERVICES_DIR + BLX_NAME_SIZE + 2];
 	const json_t *changes;
+	json_t *defined;
 	json_t *history;
 	char *text;
 	int rv;
@@ -73,10 +80,15 @@ int blx__page_events(blx_client *client, const json_t *query, json_t **ret_json,
 	}
 	history = blx__page_parse(text);
 	changes = json_object_get(history, "changes");
-	*ret_json = history != NULL ? json_array() : NULL;
+	defined = blx_definition_fields(BLX_RECORD_SERVICE, &text, NULL) == 0
+			  ? blx__page_parse(text)
+			  : NULL;
+	*ret_json = history != NULL && defined != NULL ? json_array() : NULL;
 	for (size_t i = 0; i < json_array_size(changes); i++) {
-		(void)json_array_append_new(*ret_json, event_of(json_array_get(changes, i)));
+		(void)json_array_append_new(
+			*ret_json, event_of(json_array_get(changes, i), defined));
 	}
+	json_decref(defined);
 	json_decref(history);
 	return 0;
 }

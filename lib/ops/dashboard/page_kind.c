@@ -31,8 +31,26 @@ static bool is_unsettled(const json_t *deployment)
 	       blx__field_string(deployment, "failure")[0] != '\0';
 }
 
+/* "wanted" counts the copies also for "each-node". "nodes" are those of the copies that run. */
 static void flatten_deployment(json_t *item)
 {
+	const json_t *copies = json_object_get(item, "copies");
+	json_t *number = json_object_get(json_object_get(item, "definition"), "copies");
+	json_t *nodes = json_array();
+	json_int_t active = 0;
+
+	for (size_t i = 0; i < json_array_size(copies); i++) {
+		const json_t *copy = json_array_get(copies, i);
+
+		active += !json_is_true(json_object_get(copy, "withdrawn"));
+		if (blx__field_is(copy, "state", "Running")) {
+			(void)json_array_append(nodes, json_object_get(copy, "node"));
+		}
+	}
+	active = json_is_integer(number) ? json_integer_value(number) : (active > 0 ? active : 1);
+	(void)json_object_set_new(item, "wanted",
+		json_integer(blx__field_is(item, "rollout", "Stopped") ? 0 : active));
+	(void)json_object_set_new(item, "nodes", nodes);
 	(void)json_object_set(
 		item, "copies", json_object_get(json_object_get(item, "definition"), "copies"));
 }
@@ -79,7 +97,7 @@ static const struct page_kind kinds[] = {
 	{"deployments", "/:deployments", .status = blx_deployment_status,
 		.flatten = flatten_deployment,
 		.fields = (const char *const[]){"rollout", "version", "copies", "ready", "updated",
-			"detail", "failure", "verdict", "cause", NULL},
+			"wanted", "nodes", "detail", "failure", "verdict", "cause", NULL},
 		.needs_attention = is_unsettled},
 	{"jobs", "/:jobs", .status = blx_job_status, .flatten = flatten_job,
 		.fields = (const char *const[]){"calendar", "suspended", "next_at", "state", "node",

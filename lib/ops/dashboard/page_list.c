@@ -30,6 +30,7 @@ struct listing {
 	struct term terms[TERMS_MAX];
 	size_t terms_count;
 	uint64_t only_attention;
+	uint64_t only_defined; /* leave out the records that the cluster derives from others */
 	uint64_t offset;
 	uint64_t limit;
 	uint64_t total;
@@ -70,6 +71,7 @@ static int read_query(struct listing *listing, const json_t *query, blx_error *e
 		listing->terms[listing->terms_count++] = term_of(listing->kind, word);
 	}
 	if (blx__page_number(query, "attention", 1, &listing->only_attention, error) != 0 ||
+		blx__page_number(query, "defined", 1, &listing->only_defined, error) != 0 ||
 		blx__page_number(query, "offset", UINT32_MAX, &listing->offset, error) != 0) {
 		return BLX_EINVAL;
 	}
@@ -251,6 +253,15 @@ static int add_described(
 	return 0;
 }
 
+/* A copy, or the service of a job or a VM. A stored record omits the fields that have their
+ * default. */
+static bool is_derived(const blx_list_entry *entry)
+{
+	return blx__entry_has_field(entry, "\"copy_of\":") ||
+	       blx__entry_has_field(entry, "\"job_state\":") ||
+	       blx__entry_has_field(entry, "\"vm\":true");
+}
+
 static int add_all(struct listing *listing, blx_client *client, blx_error *error)
 {
 	bool is_described = listing->kind->status != NULL;
@@ -268,7 +279,8 @@ static int add_all(struct listing *listing, blx_client *client, blx_error *error
 		if (is_described) {
 			listing->total++;
 			rv = add_described(listing, client, pager.entry.name, error);
-		} else if (!blx__entry_is_vip(&pager.entry)) {
+		} else if (!(listing->only_defined && is_derived(&pager.entry)) &&
+			   !blx__entry_is_vip(&pager.entry)) {
 			listing->total++;
 			add_entry(listing, &pager.entry);
 		}

@@ -75,6 +75,20 @@ static json_t *amount_cell(
 	return cell(json_is_number(json_object_get(object, field)) ? text : "");
 }
 
+static json_t *bytes_cell(const json_t *object, const char *field)
+{
+	static const char *const units[] = {" B", " KiB", " MiB", " GiB"};
+	double per_unit = 1;
+	size_t unit = 0;
+
+	for (; unit + 1 < sizeof units / sizeof units[0] &&
+		blx__field_number(object, field) >= 1024 * per_unit;
+		unit++) {
+		per_unit *= 1024;
+	}
+	return amount_cell(object, field, per_unit, units[unit]);
+}
+
 static json_t *age_cell(const json_t *record)
 {
 	double s = blx__field_number(record, "state_ms") / 1000;
@@ -196,7 +210,7 @@ static json_t *member_row(const json_t *member)
 	return json_pack("[oooooooo]", field_cell(member, "name"), field_cell(member, "role"),
 		judged_cell(member, "state", is_bad), amount_cell(member, "lag", 1, ""),
 		amount_cell(member, "sync_p99_us", 1000, " ms"),
-		amount_cell(member, "disk_free_bytes", 1 << 30, " GiB"),
+		bytes_cell(member, "disk_free_bytes"),
 		amount_cell(member, "memory_bytes", 1 << 20, " MiB"),
 		amount_cell(member, "services", 1, ""));
 }
@@ -274,7 +288,9 @@ static json_t *service_row(const char *name, const json_t *service)
 			age_cell(service), cell("no run is active"));
 	}
 	return json_pack("[oooooo]", field_cell(service, "owner"), cell(name),
-		judged_cell(service, "state", !blx__verdicts_object_is_well(service)),
+		judged_cell(service, "state",
+			!blx__verdicts_object_is_well(service) &&
+				!blx__field_is(service, "verdict", "Pending")),
 		field_cell(service, "wanted"), age_cell(service),
 		field_cell(
 			service, blx__field_is(service, "verdict", "Idle") ? "detail" : "cause"));

@@ -55,6 +55,7 @@ static const struct page_route page_routes[] = {
 	{"/page/board", HTTP_ROLE_VIEW, blx__page_board},
 	{"/page/list", HTTP_ROLE_VIEW, blx__page_list},
 	{"/page/show", HTTP_ROLE_VIEW, blx__page_show},
+	{"/page/releases", HTTP_ROLE_VIEW, blx__page_releases},
 	{"/page/shards", HTTP_ROLE_VIEW, blx__page_shards},
 	{"/page/placement", HTTP_ROLE_VIEW, blx__page_placement},
 	{"/page/usage", HTTP_ROLE_VIEW, .of_server = read_usage},

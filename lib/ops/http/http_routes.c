@@ -161,6 +161,7 @@ static struct http_answer answer_file(const char *path)
 		{"/details.js", "text/javascript", file_details_js},
 		{"/actions.js", "text/javascript", file_actions_js},
 		{"/causes.js", "text/javascript", file_causes_js},
+		{"/releases.js", "text/javascript", file_releases_js},
 	};
 	size_t i;
 

@@ -47,3 +47,15 @@ Test(panels, without_a_model_a_node_does_not_look_empty)
 	json_decref(panel);
 	json_decref(survey);
 }
+
+Test(panels, a_full_disk_shows_in_a_unit_that_fits)
+{
+	json_t *overview = json_pack("{s:[{sI}, {sI}]}", "members", "disk_free_bytes",
+		(json_int_t)8192, "disk_free_bytes", (json_int_t)3 << 29);
+	json_t *panel = blx__panel_members(overview);
+
+	cr_assert_str_eq(text_at(panel, 0, 5), "8 KiB");
+	cr_assert_str_eq(text_at(panel, 1, 5), "1.5 GiB");
+	json_decref(panel);
+	json_decref(overview);
+}

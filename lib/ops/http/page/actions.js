@@ -2,7 +2,9 @@
 // The buttons: what each does, when it applies, and what the operator must choose.
 import {h, mark} from "./dom.js";
 
-export const runs = service => service.command?.join(" ") || service.unit || "";
+// The versions of a delivered program often differ only in its checksum.
+export const runs = ({command, unit, program}) =>
+	(command?.join(" ") || unit || "") + (program?.sha256 ? ` (program ${program.sha256.slice(0, 12)})` : "");
 
 async function chooseNode({get, tryGet}, kind, name) {
 	const [record, verdicts] =

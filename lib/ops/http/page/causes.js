@@ -66,22 +66,17 @@ export function inputs({session}, {env, secrets, files, inputs_changed: hasChang
 			hasChanged && note(mark("A secret or a file has changed since the last start.", "warn"))));
 }
 
-// Members write these as they go. A change of any other field is one of the definition.
-const BOOKKEEPING = new RegExp("^(node|epoch|seen|reason|fail(ures|ures_before|ed_at|ed_nodes)$|restarted|start|stop_agreed|" +
-	"fence_(agreed|epoch)|gate_|lease_|inputs_|data_|job_|copy_|receiver|waiver|prefer|left|moved_from|" +
-	"loopback_only|unreachable_ports)");
-
-function eventText({operation, created, values, others}) {
+function eventText({operation, created, values, others, was_ready: wasReady}) {
 	if (operation === "delete" || created) return created ? "defined" : "removed";
 	const {state, wanted, owner, detail, readiness, migration, restart, withdrawn, maintenance} = values;
-	const defined = others.filter(field => !BOOKKEEPING.test(field));
+	const unready = wasReady ? mark("it is no longer ready", "bad") : "it has not passed its check yet";
 	const words = [
-		defined.length > 0 && `changed: ${defined.join(", ")}`,
+		others.length > 0 && `changed: ${others.join(", ")}`,
 		wanted && (wanted === "Running" ? "asked to start" : "asked to stop"),
 		restart && "asked to restart", migration && "a migration begins", withdrawn && "withdrawn",
 		maintenance !== undefined && `maintenance ${maintenance ? "begins" : "ends"}`,
 		owner && ["placed on ", link("nodes", owner)], mark(state, state === "Failed" && "bad"),
-		{Ready: "its check passes", NotReady: mark("its check fails", "bad")}[readiness], detail,
+		{Ready: "its check passes", NotReady: unready}[readiness], detail,
 	].filter(Boolean);
 
 	return words.length > 0 && words.map((word, i) => [i > 0 && "; ", word]);

@@ -4,8 +4,10 @@ import {buttons, runs} from "./actions.js";
 import {cpuUsed, events, failure, inputs, logsLink, memoryUsed, usageFacts} from "./causes.js";
 import {age, columns, cpus, facts, h, href, link, mark, mib, note, number, pairs, panel, pre, section}
 	from "./dom.js";
-import {COLUMNS, addresses, groupsOf, health, hostStatus, markState, nextRun, readiness, verdict, why}
-	from "./lists.js";
+import {COLUMNS, addresses, groupsOf, health, hostStatus, markState, nextRun, readiness, stateOf, verdict,
+	why} from "./lists.js";
+import {problemsOf} from "./overview.js";
+import {releaseOf, releases} from "./releases.js";
 
 const NODE_ROWS = 20;
 const MEASURED_COPIES = 10;
@@ -22,7 +24,7 @@ const check = ({check: fields}) => pairs(Object.fromEntries(Object.entries(field
 const isTroubled = item => !["Ready", "Idle"].includes(item.verdict);
 
 const stateFacts = record => ({
-	State: markState(record.state, isTroubled(record)),
+	State: stateOf(record, isTroubled(record)),
 	Wanted: record.wanted, For: age(record.timestamp), Verdict: verdict(record),
 	Node: link("nodes", record.node ?? record.host_node),
 });
@@ -87,7 +89,8 @@ async function service(view) {
 		await placement(view, record),
 		migration(view, record),
 		columns(
-			section("Status", facts({...stateFacts(record), Check: readiness(record),
+			section("Status", facts({...stateFacts(record), Release: releaseOf(releases(view), name),
+				Check: readiness(record),
 				Failures: record.failures || "", VM: record.vm && link("vms", name),
 				"Copy of": link("deployments", record.copy_of),
 				...usageFacts(view, record.state === "Running" && {kind, name}),
@@ -130,6 +133,7 @@ async function node(view) {
 
 	return [
 		buttons(view, record),
+		problemsOf(view),
 		section("Status", facts({Health: health(record), Status: hostStatus(record),
 			For: age(record.timestamp), Zone: record.zone, Address: record.address,
 			CPUs: cpus(record.cpu), Memory: mib(record.memory),
@@ -163,17 +167,20 @@ async function deployment(view) {
 			log: worst && {kind: "services", name: worst.name, node: worst.node}}),
 		section("Rollout", facts({
 			State: mark(status.rollout, status.failure ? "bad" : !status.settled && "warn"),
+			Release: releaseOf(releases(view), view.name),
 			Version: status.version, Updated: progress("Updated", status.updated),
 			Ready: progress("Ready", status.ready), Verdict: verdict(status),
 			Check: check(definition), Address: floating(status.address)})),
 		panel("Copies", {Copy: copy => link("services", copy.name), Version: copy => copy.version || "",
 			State: copy => copy.state,
-			Ready: copy => copy.withdrawn ? "withdrawn" : copy.ready ? mark("yes", "good") : mark("no", "bad"),
+			Ready: copy => copy.withdrawn ? "withdrawn" : copy.ready ? mark("yes", "good")
+				: copy.verdict === "Pending" ? mark("not yet", "warn") : mark("no", "bad"),
 			Node: copy => link("nodes", copy.node), Failures: copy => copy.failures,
 			"CPUs used": used(cpuUsed), "Memory used": used(memoryUsed), Why: why}, copies),
 		panel("Versions", {Version: one => one.version,
 			State: one => mark(one.state, one.state === "Failed" && "bad"),
 			Cause: one => one.cause + (one.from ? ` to ${one.from}` : ""), Age: one => age(one.created_at),
+			Release: one => releaseOf(releases(view), view.name, one.version),
 			Runs: one => runs(one.service), Why: one => one.detail}, [...status.versions].reverse()),
 		inputs(view, definition),
 		events(view, view.kind, ...copies),
@@ -194,7 +201,8 @@ async function job(view) {
 		buttons(view, status),
 		failure(view, {text: failed && [`Run ${failed.number} is ${failed.state}`, failed.detail].filter(Boolean).join(": "),
 			isDown: true, log: failed.node && {kind: "services", name, node: failed.node}}),
-		section("Schedule", facts({Runs: runs(derived), Calendar: status.calendar, Next: nextRun(status),
+		section("Schedule", facts({Runs: runs(derived), Release: releaseOf(releases(view), name),
+			Calendar: status.calendar, Next: nextRun(status),
 			"Last success": status.succeeded_at, "Skipped runs": status.skipped || "",
 			Timeout: status.timeout > 0 && `${status.timeout / 1000} s`, Overlap: status.overlap,
 			Missed: status.missed, ...usageFacts(view, isActive && {kind: "services", name})})),

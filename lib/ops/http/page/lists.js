@@ -8,6 +8,9 @@ const PASSING = /^(Starting|Stopping|Migrating|Draining|Progressing|Paused|Await
 
 export const markState = (state, needsAttention) =>
 	mark(state, needsAttention && (PASSING.test(state) ? "warn" : "bad"));
+// What only starts or stops is no failure.
+export const stateOf = (row, needsAttention, state = row.state) =>
+	row.verdict === "Pending" ? mark(state, "warn") : markState(state, needsAttention);
 const flagged = field => row => markState(row[field], row.attention);
 export const readiness = ({state, readiness: result, verdict: word}) => state === "Running" &&
 	{Ready: word === "Ready" && mark("passes", "good"), NotReady: mark("fails", "bad")}[result];
@@ -32,7 +35,7 @@ const jobState = ({job_state: state, wanted}) =>
 export const COLUMNS = {
 	services: {
 		Service: row => link(isJob(row) ? "jobs" : "services", row.name),
-		State: row => isJob(row) ? jobState(row) : markState(row.state, row.attention),
+		State: row => isJob(row) ? jobState(row) : stateOf(row, row.attention),
 		Wanted: row => !isJob(row) && row.wanted, Check: readiness, Node: row => link("nodes", row.node),
 		For: row => age(row.timestamp), Verdict: row => !isJob(row) && verdict(row), Why: why,
 	},
@@ -47,7 +50,7 @@ export const COLUMNS = {
 		Node: row => link("nodes", row.node), Why: row => row.detail,
 	},
 	vms: {
-		VM: row => link("vms", row.name), State: row => markState(row.state ?? "Stopped", row.attention),
+		VM: row => link("vms", row.name), State: row => stateOf(row, row.attention, row.state ?? "Stopped"),
 		Wanted: row => row.wanted, Node: row => link("nodes", row.host_node), CPUs: row => cpus(row.cpu),
 		Memory: row => mib(row.memory), Addresses: addresses, For: row => age(row.timestamp),
 		Verdict: verdict, Why: why,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The overview: graphs of the samples (ops/dashboard/sampler.h), and the board (docs/schema/top.json).
+// The overview: the applications, the board (docs/schema/top.json), and graphs of the samples
+// (ops/dashboard/sampler.h).
 import {h, href, link, mark, mib, note, number, section, table} from "./dom.js";
+import {applications, releasesPanel} from "./releases.js";
 
 const OPEN_ROWS = 20;
 const SPAN_MIN_MS = 60000;
@@ -72,13 +74,22 @@ function boardPanel({title, heads, rows, note: text}) {
 			[" ", h("a", {href: href("services")}, "All services")]));
 }
 
+/** Shows the problems that name the node of the view, or nothing. */
+export function problemsOf(view) {
+	const [problems] = view.aside("board", {}).value?.panels ?? [];
+	const rows = problems?.rows.filter(([, problem]) => problem.links[view.name] === "nodes") ?? [];
+
+	return h("div", {}, rows.length > 0 && boardPanel({...problems, rows}));
+}
+
 export async function overview(view) {
-	const [board, samples] = await Promise.all([view.get("board"), view.tryGet("samples")]);
-	const [problems] = board.panels;
+	const [board, samples, first] =
+		await Promise.all([view.get("board"), view.tryGet("samples"), applications(view)]);
+	const [problems, ...others] = board.panels;
 	const count = problems.rows.length;
-	const rank = panel => panel === problems && count > 0 ? 0 : panel.title === "Services" ? 1 : 2;
+	const site = [first, releasesPanel(view)];
 
 	view.state = count > 0 ? `Problems: ${count}` : "No problem found";
-	return [[...board.panels].sort((a, b) => rank(a) - rank(b)).map(boardPanel), note(board.summary),
-		graphs(samples)];
+	return [count > 0 ? [boardPanel(problems), site] : [site, boardPanel(problems)], others.map(boardPanel),
+		note(board.summary), graphs(samples)];
 }
