@@ -203,6 +203,21 @@ class Rollback(Releasing):
         self.assertEqual([one["definition"]["wanted"] for one in self.json("deploy", "ls")["deployments"]],
                          ["Running", "Running"])
 
+    def test_it_stops_what_the_release_has_added_after_it_has_printed_the_plan(self):
+        self.apply(site("v1"))
+        self.apply(site("v1", cache={"wanted": "running"}, pool={"copies": 1, "command": ["/bin/true"]}))
+        out = self.blixard("release", "rollback", "--timeout", "1m").out
+        self.assertRegex(out, r"- deployment pool\n(.*\n)*stopped deployment pool\napplied 2")
+        self.assert_is(site("v1"))
+
+    def test_it_works_with_sharded_services(self):
+        self.blixard("shard", "add", "svc", "/:services", "--groups", "2", "--slots", "4", "--wait")
+        self.addCleanup(self.blixard, "shard", "rm", "svc", "--wait")
+        self.apply(site("v1"))
+        self.apply(site("v2"))
+        self.assertEqual(self.rollback()["release"], 3)
+        self.assert_is(site("v1"))
+
     def test_with_a_name_it_leaves_the_releases_of_other_applications(self):
         for name, cpu in ("a", 1), ("b", 1), ("a", 2), ("b", 2):
             self.apply({"services": {name: {"cpu": cpu}, name + "-worker": {"cpu": cpu}}})

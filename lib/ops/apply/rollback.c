@@ -358,7 +358,8 @@ int blx__rollback_add(struct desired *desired, const struct releases *releases, 
 	}
 	if (!has_any) {
 		return blx__error_set(error, BLX_ENOENT,
-			"rollback: no release%s%.64s is kept; \"blixard apply\" makes releases",
+			"rollback: no release%s%.64s is kept; \"blixard apply\" makes releases "
+			"from cluster version 7 on",
 			name != NULL ? " of " : "", name != NULL ? name : "");
 	}
 	rv = to == BLX_RELEASE_PREVIOUS ? find_previous(&rollback, error)
