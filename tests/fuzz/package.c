@@ -3,7 +3,7 @@
  * also serves as a URL. */
 #include "targets.h"
 
-#include "store/record/service/package.h"
+#include "core/base/package.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #include "core/base/codec.h"
 #include "core/base/mem.h"
 #include "core/os/tls/sha256.h"
-#include "store/record/service/package.h"
+#include "core/base/package.h"
 #include "systemd/units/allow_list.h"
 #include "systemd/units/unit_list.h"
 

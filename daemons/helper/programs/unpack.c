@@ -8,7 +8,7 @@
 
 #include "../files.h"
 #include "core/base/mem.h"
-#include "store/record/service/package.h"
+#include "core/base/package.h"
 
 #include <errno.h>
 #include <fcntl.h>

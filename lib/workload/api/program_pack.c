@@ -10,7 +10,7 @@
 #include "core/base/array.h"
 #include "core/os/cancel.h"
 #include "core/os/fd.h"
-#include "store/record/service/package.h"
+#include "core/base/package.h"
 #include "store/request/channel.h"
 
 #include <errno.h>

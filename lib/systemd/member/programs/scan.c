@@ -4,7 +4,7 @@
 #include "core/base/backoff.h"
 #include "core/base/log.h"
 #include "store/kv/json.h"
-#include "store/record/service/package.h"
+#include "core/base/package.h"
 #include "store/request/channel.h"
 #include "systemd/member/programs/item.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "systemd/member/programs/store.h"
 
-#include "store/record/service/package.h"
+#include "core/base/package.h"
 #include "store/request/channel.h"
 #include "systemd/member/programs/fetch.h"
 #include "systemd/member/programs/item.h"

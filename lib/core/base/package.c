@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/record/service/package.h"
+#include "core/base/package.h"
 
 #include <string.h>
 

@@ -3,8 +3,8 @@
  * What the package of a delivered program may hold (docs/design/programs.md). The client that packs
  * a directory and the host that unpacks an archive apply the same rules. Pure.
  */
-#ifndef BLX_RECORD_PACKAGE_H
-#define BLX_RECORD_PACKAGE_H
+#ifndef BLX_BASE_PACKAGE_H
+#define BLX_BASE_PACKAGE_H
 
 #include "core/base/archive_name.h"
 #include "core/base/error.h"
