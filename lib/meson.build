@@ -4,6 +4,7 @@
 #
 # What a program needs to use a cluster. It makes up libblixard-client.
 subdir('core/base')
+subdir('core/archive')
 subdir('store/kv')
 subdir('store/record')
 subdir('core/os')

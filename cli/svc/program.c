@@ -12,7 +12,7 @@
 bool program_is_path(const char *text)
 {
 	return text[0] != '\0' && text[0] != '{' && strncmp(text, "url=", 4) != 0 &&
-	       strncmp(text, "sha256=", 7) != 0;
+	       strncmp(text, "sha256=", 7) != 0 && strncmp(text, "secret=", 7) != 0;
 }
 
 static void on_progress(uint64_t done, uint64_t size, void *data)

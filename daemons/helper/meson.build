@@ -2,16 +2,7 @@
 # Of the library, the helper has lib/core/base, and from lib/systemd/units the host's list of units.
 helper_deps = [dep_jansson, dep_openssl, dep_systemd, dep_threads, dep_uv]
 # libcurl and libarchive are loaded when a program needs them, so only their headers are used here.
-helper_deps += curl_loader
-helper_archive = files('programs/archive_none.c')
-if dep_archive.found()
-  helper_archive = files('programs/archive_libarchive.c', 'programs/archive_stream.c',
-    'programs/archive_zip.c')
-  archive_dir = dep_archive.get_variable(pkgconfig: 'libdir', default_value: '/usr/lib')
-  helper_deps += [dep_zlib, dep_archive.partial_dependency(compile_args: true, includes: true),
-    declare_dependency(compile_args: '-DBLX__ARCHIVE_DIR="@0@"'.format(archive_dir))]
-  helper_deps += cc.has_function('dlopen') ? [] : cc.find_library('dl')
-endif
+helper_deps += [curl_loader, archive_deps]
 lib_helper = static_library('blx-helper',
   files(
     'balloon.c',
@@ -51,9 +42,11 @@ lib_helper = static_library('blx-helper',
     'programs/child.c',
     'programs/disk.c',
     dep_curl.found() ? 'programs/download_curl.c' : 'programs/download_none.c',
+    'programs/forms.c',
     'programs/install.c',
     'programs/program.c',
     'programs/programs.c',
+    'programs/token.c',
     'programs/unpack.c',
     'psk.c',
     'qemu.c',
@@ -74,8 +67,8 @@ lib_helper = static_library('blx-helper',
     'tree_walk.c',
     'tunnel.c',
     'vm.c',
-  ), helper_archive,
-  include_directories: [inc_public, inc_lib], link_with: [lib_units, lib_os, lib_record, lib_store, lib_base],
+  ),
+  include_directories: [inc_public, inc_lib], link_with: [lib_units, lib_os, lib_record, lib_store, lib_archive, lib_base],
   dependencies: helper_deps)
 helper_exe = executable('blixard-helper', files('main.c'),
   include_directories: [inc_public, inc_lib], link_with: lib_helper, dependencies: helper_deps,

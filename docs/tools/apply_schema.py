@@ -69,7 +69,7 @@ REFINED: dict[str, Json] = {
     "service.command": {"allOf": [{"items": [{"maxLength": 255}]}]},  # the program
     "service.address": string(),
     "program.url": string("^(https?://[!-~]+)?$"),
-    "program.sha256": string("^([0-9a-f]{64})?$"),
+    "program.sha256": string("^$|[0-9A-Fa-f]{64}|([0-9A-Fa-f]{2} ){31}|[A-Za-z0-9+/]{43}=") | {"maxLength": 512},
     "service.colocation": string(),
     "service.env": {"propertyNames": {"pattern": "^[A-Za-z_][A-Za-z0-9_]*$"}},
     "service.secrets": {"additionalProperties": file_entry({}, "from")},

@@ -59,7 +59,7 @@ enum blx_record_kind {
 	 *	command          list: a command line, run as a transient unit; empty: the unit
 	 *	                 is installed on the host. Up to 1024 words, of 12 KiB together;
 	 *	                 below cluster version 5, up to 16 words of 255 bytes each
-	 *	program          JSON: "sha256" and "url" of the files that command runs in
+	 *	program          JSON: "sha256", "url", "secret" of the files that command runs in
 	 *	manager          "system" (default), "user" or "user:UID"; "driver:NAME" for a
 	 *	                 workload of a program (workload.h), whose command is its arguments
 	 *	user             that runs the command; a host makes a missing one. Empty: each

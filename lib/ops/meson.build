@@ -60,6 +60,7 @@ ops_sources += files('apply/apply.c', 'apply/definition.c', 'apply/desired.c', '
   'apply/syntax_format.c', 'apply/names.c', 'apply/syntax_json.c')
 ops_sources += files('apply/release_writes.c', 'apply/releases.c', 'apply/releases_list.c', 'apply/rollback.c',
   'apply/release_failed.c', 'apply/run_release.c')
+ops_sources += files('apply/program_check.c')
 ops_sources += files('apply/file_entry.c', 'apply/run_templates.c')
 ops_sources += files('apply/effects.c', 'apply/files.c', 'apply/nodes.c', 'apply/on.c', 'apply/plan_files.c', 'apply/readiness.c',
   'apply/readiness_job.c', 'apply/readiness_rollout.c', 'apply/reloads.c',
@@ -81,16 +82,7 @@ ops_sources += custom_target('runner', input: files('runner/balloon.sh', 'runner
   output: 'runner.inc', command: [embed, '@INPUT@'], capture: true)
 
 ops_deps = [dep_sqlite, dep_http, dep_dns, dep_yaml, dep_jansson, dep_openssl, dep_threads]
-# libarchive is loaded when a file names an archive, so only its headers are used here.
-if dep_archive.found()
-  ops_sources += files('apply/archive_libarchive.c')
-  ops_deps += [dep_archive.partial_dependency(compile_args: true, includes: true),
-    declare_dependency(compile_args: '-DBLX__ARCHIVE_DIR="@0@"'.format(
-      dep_archive.get_variable(pkgconfig: 'libdir', default_value: '/usr/lib')))]
-  ops_deps += cc.has_function('dlopen') ? [] : cc.find_library('dl')
-else
-  ops_sources += files('apply/archive_none.c')
-endif
+ops_deps += archive_deps
 lib_ops = static_library('blx-ops', ops_sources, dependencies: ops_deps,
-  objects: lib_kit.extract_objects('leave.c'),
+  objects: [lib_kit.extract_objects('leave.c'), lib_archive.extract_all_objects(recursive: false)],
   include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -47,6 +47,7 @@ static void check_entry(const char *path, const char *target)
 
 static void run(const uint8_t *data, size_t len)
 {
+	char decoded[BLX__PACKAGE_NAME_SIZE];
 	char name[BLX__PACKAGE_NAME_SIZE];
 	char clean[BLX__PACKAGE_PATH_SIZE];
 	char text[LEN_MAX + 2] = "";
@@ -62,6 +63,10 @@ static void run(const uint8_t *data, size_t len)
 	blx__package_name_of_url(text, name);
 	FUZZ_ALWAYS(strchr(name, '/') == NULL && !blx__package_is_archive(name));
 	FUZZ_ALWAYS(blx__package_clean_path(name, clean, NULL) == 0 && strcmp(clean, name) == 0);
+	if (blx__package_name_decode(name, decoded)) {
+		FUZZ_ALWAYS(strchr(decoded, '/') == NULL && !leaves(decoded));
+	}
+	FUZZ_ALWAYS(name[0] != '\0' || blx__package_url_names_archive(text));
 }
 
 static void seed(void)

@@ -7,6 +7,7 @@ foreach name : ['requests', 'runners', 'facts', 'storage', 'shares', 'abilities'
 endforeach
 if dep_archive.found()
   test('helper-programs', find_program('python3'), args: ['-B', files('test_programs.py')],
-    env: {'BLIXARD_HELPER': helper_exe.full_path(), 'HAS_CURL': dep_curl.found().to_string()},
-    depends: helper_exe, suite: 'cli', timeout: 180)
+    env: {'BLIXARD': blixard_exe.full_path(), 'BLIXARD_HELPER': helper_exe.full_path(),
+      'HAS_CURL': dep_curl.found().to_string()},
+    depends: [blixard_exe, helper_exe], suite: 'cli', timeout: 180)
 endif

@@ -22,9 +22,11 @@ import tarfile
 import tempfile
 import threading
 import unittest
+import unittest.mock
 import zipfile
 import zlib
 
+BLIXARD = os.environ["BLIXARD"]
 HELPER = os.environ["BLIXARD_HELPER"]
 ENV = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
 MIB = 1 << 20
@@ -162,6 +164,46 @@ class Store(unittest.TestCase):
 
 
 class Archives(Store):
+    def receive(self, package, sent=None, **fields):
+        """The dry run must give the answer of the host, for each archive of these tests."""
+        answer = super().receive(package, sent, **fields)
+        with tempfile.NamedTemporaryFile(suffix=".tar") as archive:
+            archive.write(package)
+            archive.flush()
+            site = {"jobs": {"a": {"program": archive.name, "command": ["/bin/true"]}}}
+            dry = subprocess.run([BLIXARD, "apply", "--check", "-o", "json", "-"], input=json.dumps(site).encode(),
+                                 capture_output=True, check=False, env={**ENV, "LC_ALL": "C.UTF-8"})
+        said = [problem["message"].partition(archive.name + ": ")[2] for problem in json.loads(dry.stdout)["problems"]]
+        self.assertEqual(said, [] if answer["code"] == "BLX_OK" else [answer["message"]])
+        return answer
+
+    def test_a_later_entry_replaces_an_earlier_one(self):
+        files = self.install(tar(
+            entry("a", b"old"), link("kept", "a", tarfile.LNKTYPE), entry("./a", b"new", mode=0o755),
+            link("a", "./a", tarfile.LNKTYPE), link("b", "kept"), link("b", "b", tarfile.LNKTYPE), link("b", "a")))
+        self.assertEqual([(files / name).read_bytes() for name in ("a", "b", "kept")], [b"new", b"new", b"old"])
+        self.assertTrue(os.access(files / "a", os.X_OK))
+
+    def test_a_refusal_has_its_remedy(self):
+        self.refuses(tar(link("venv/bin/python3", "/usr/bin/python3")), "venv --copies")
+        self.refuses(gzip.compress(b"#!/bin/sh\n"), "give a single program without compression")
+        self.refuses(b"<!DOCTYPE html>", "web page")
+
+    @unittest.skipUnless(shutil.which("cc"), "there is no compiler")
+    def test_libarchive_may_have_another_errno_for_formats(self):
+        shim = self.root / "etc/shim.so"
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", shim, "-xc", "-"], check=True, input=b"""
+            #define _GNU_SOURCE
+            #include <dlfcn.h>
+            #include <errno.h>
+            void archive_set_error(void *archive, int number, const char *format, ...) {
+                void (*real)(void *, int, const char *, ...) =
+                    dlsym(dlopen("libarchive.so.13", RTLD_NOW | RTLD_NOLOAD), "archive_set_error");
+                real(archive, number == EILSEQ ? 134 : number, "EFTYPE");
+            }""")
+        with unittest.mock.patch.dict(ENV, LD_PRELOAD=str(shim), ASAN_OPTIONS="verify_asan_link_order=0"):
+            self.assertEqual(os.listdir(self.install(tar(entry("\u00e4")))), ["\u00e4"])
+
     def test_files_are_read_only_and_lose_their_owner(self):
         files = self.install(tar(
             entry("./", type=tarfile.DIRTYPE, mode=0o700), entry("./bin//serve", b"x", mode=0o770, uid=7),
@@ -283,6 +325,45 @@ class Archives(Store):
         self.refuses(thousand * 201, "more than 200000 files", "BLX_ETOOBIG")
 
 
+class Forms(Store):
+    ZIP = zip_of(zip_entry("bin/serve", b"x", 0o100755), zip_entry("app", b"entry"))
+
+    def forms(self, package):
+        return sorted(os.listdir(self.store / sha256(package) / "files")), "packed" in self.listed()[sha256(package)]
+
+    def test_a_zip_archive_that_came_as_one_file_gets_its_entries_in_place(self):
+        files = self.install(self.ZIP, names="download/app")
+        self.assertEqual(self.forms(self.ZIP), (["app", "download"], True))
+        inode = files.stat().st_ino
+        self.says(self.receive(self.ZIP), "BLX_EEXIST")
+        self.assertEqual(self.forms(self.ZIP), (["app", "bin", "download"], False))
+        self.assertEqual(((files / "app").read_bytes(), (files / "download").read_bytes()), (b"entry", self.ZIP))
+        self.assertEqual((files.stat().st_ino, self.entries()), (inode, [sha256(self.ZIP)]))
+
+    def test_an_unpacked_zip_archive_gets_a_name(self):
+        files = self.install(self.ZIP)
+        self.says(self.receive(self.ZIP, names="app.jar"), "BLX_EEXIST")
+        self.assertEqual(self.forms(self.ZIP), (["app", "app.jar", "bin"], False))
+        self.assertTrue(os.access(files / "app.jar", os.X_OK))
+        self.assertTrue(self.listed()[sha256(self.ZIP)]["names"].startswith("app.jar/"))
+
+    def test_a_new_host_gets_both_forms_at_once(self):
+        self.install(self.ZIP, names="app.jar", unpack=True)
+        self.assertEqual(self.forms(self.ZIP), (["app", "app.jar", "bin"], False))
+
+    def test_entries_that_are_refused_do_not_cost_the_name(self):
+        package = zip_of(zip_entry("a"), zip_entry("../b"))
+        self.install(package, names="app.jar", unpack=True)
+        self.says(self.receive(package, names="app.jar", unpack=True), "BLX_EEXIST")
+        self.says(self.receive(package), "BLX_EINVAL", "leaves")
+        self.assertEqual((self.forms(package), self.entries()), ((["app.jar"], True), [sha256(package)]))
+
+    def test_another_file_stays_what_it_is(self):
+        self.install(b"#!/bin/sh\n", names="serve")
+        self.says(self.receive(b"#!/bin/sh\n"), "BLX_EEXIST")
+        self.assertEqual(self.forms(b"#!/bin/sh\n"), (["serve"], False))
+
+
 class Transfers(Store):
     def test_a_wrong_checksum_names_both(self):
         other = APP[:-1] + b"x"
@@ -380,7 +461,15 @@ class Removal(Store):
 class Server(http.server.BaseHTTPRequestHandler):
     may_end = threading.Event()
 
+    def do_CONNECT(self):
+        self.send_error(407)
+
     def do_GET(self):
+        if self.path == "/busy":
+            self.send_response(429)
+            self.send_header("Retry-After", 120)
+            self.end_headers()
+            return
         moved = {"/moved": "/app", "/to-file": "file:///dev/null"}.get(self.path)
         body = b"#!/bin/sh\n" if self.path == "/script" else APP
         self.send_response(302 if moved else 404 if self.path == "/missing" else 200)
@@ -423,6 +512,20 @@ class Downloads(Store):
                           (f"file://{self.root}/etc/app", "only HTTP")]:
             self.says(self.ask("download", APP, url=url), "BLX_EFAILED", text)
         self.assertEqual(self.entries(), [])
+
+    def test_a_proxy_and_a_busy_server_are_told_apart(self):
+        self.assertEqual(self.ask("download", APP, url=self.url + "/busy")["retry_after"], 120)
+        with unittest.mock.patch.dict(ENV, https_proxy=self.url):
+            self.says(self.ask("download", APP, url="https://app.invalid/a"), "BLX_EFAILED", "proxy", "407")
+
+    def test_a_token_needs_the_consent_for_one_unit(self):
+        for lines, cause in [("program a.service\n", "credential program-token"),
+                             ("program a.service\ncredential * unit=b.service\n", "credential program-token"),
+                             ("program b.service\ncredential *\n", "credential program-token"),
+                             ("program a.service\ncredential program-token\n", "secret git is missing")]:
+            (self.root / "etc/blixard.units").write_text(lines)
+            self.says(self.ask("download", APP, url=self.url + "/app", secret="git", unit="a.service"),
+                      "BLX_EFAILED", cause)
 
     def test_a_node_continues_a_download_that_was_cut(self):
         self.says(self.ask("download", APP, url=self.url + "/cut"), "BLX_EFAILED", "partial file")

@@ -23,9 +23,10 @@ ONLY_IN = {"raft.h": ("cluster/raft",), "cluster/raft/libraft.h": ("cluster/raft
 STATELESS = {f"core/base/{name}.h" for name in (
     "assert", "backoff", "base64", "c_locale", "clock", "disk_format", "error", "failover", "hash", "hex", "list",
     "lazy_library", "margin", "notify", "opts", "presence", "redact", "shorten", "source_digest", "spelling/near", "time",
-    "archive_name", "data_path", "endpoint_text", "file_form", "host_text", "shell_word", "template",
+    "package", "data_path", "endpoint_text", "file_form", "host_text", "shell_word", "template",
     "fence_agents", "reload_daemons",
-    "user_id", "vip_name")} | {"client/kit/group_age.h", "client/kit/leave.h"}
+    "user_id", "vip_name")} | {"core/archive/archive.h", "core/archive/listing.h",
+                              "client/kit/group_age.h", "client/kit/leave.h"}
 # These have or include struct blx__group, so no other header may pass them on.
 GROUP_STATE = re.compile(r"cluster/group/[\w/]*impl\.h")
 LIBRAFT = "lib/cluster/raft/libraft.h"  # The only file that includes <raft.h>

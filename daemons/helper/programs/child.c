@@ -88,7 +88,7 @@ static void drop_privileges(int input_fd, int output_fd)
 /* ---- in the helper ----------------------------------------------------------------- */
 
 int child_start(
-	struct child *child, void (*work)(const char *argument), const char *argument, int input_fd)
+	struct child *child, void (*work)(const void *argument), const void *argument, int input_fd)
 {
 	int fds[2];
 	pid_t pid;
@@ -154,6 +154,10 @@ int child_receive(struct child *child, struct record *ret_record)
 		return rv;
 	}
 	memset(ret_record->body + head->len, 0, 2);
+	if (head->type == RECORD_FAILURE && head->size > 0) {
+		(void)request_result(
+			request, "retry_after", json_integer((json_int_t)(head->size & INT32_MAX)));
+	}
 	if (head->type == RECORD_FAILURE || head->type == RECORD_MISSING) {
 		return request_fail(request,
 			head->type == RECORD_FAILURE ? child->failure_code : BLX_ENOSYS, "%s",

@@ -12,15 +12,12 @@
 
 enum record_type {
 	RECORD_END = 1,
-	RECORD_FAILURE, /* body: why */
+	RECORD_FAILURE, /* body: why. size: the seconds that a server asks to wait, or 0 */
 	RECORD_MISSING, /* body: which library the host lacks */
 	RECORD_DATA,    /* body: the next bytes of the download or of the file */
-	/* The entries of an archive. body: the path, a NUL, and the target of a link. */
-	RECORD_FILE,
-	RECORD_DIRECTORY,
-	RECORD_SYMLINK,
-	RECORD_HARDLINK,
-	RECORD_SPECIAL
+	/* An entry of an archive, plus its enum blx__archive_type. body: the path, a NUL, and the
+	 * target of a link. */
+	RECORD_ENTRY
 };
 
 struct record_head {
@@ -44,7 +41,7 @@ struct child {
 
 /* Runs work(argument) in a new process, whose standard input is input_fd. Call child_finish() also
  * after a failure. */
-int child_start(struct child *child, void (*work)(const char *argument), const char *argument,
+int child_start(struct child *child, void (*work)(const void *argument), const void *argument,
 	int input_fd);
 
 /* Waits for the next record. Returns the failures of the child as errors, so the type is
@@ -66,8 +63,18 @@ __attribute__((noreturn, format(printf, 2, 3))) void child_fail(
 /* From here on the process can open nothing, start nothing, and take only a limited memory. */
 void child_confine(void);
 
-/* The two kinds of work. RECORD_END follows when they return. */
-void child_download(const char *url);
-void child_read_archive(const char *unused);
+struct download {
+	char *url;           /* owned, like the next; both may have a token */
+	char *authorization; /* the whole line of that header; NULL: none */
+};
+
+/* The work for a struct download. RECORD_END follows when it returns. */
+void child_download(const void *download);
+
+/* ---- token.c ---- */
+
+/* Takes the URL and the secret from the request. Call download_finish() also after a failure. */
+int download_init(struct download *download, const struct program *program);
+void download_finish(struct download *download);
 
 #endif

@@ -8,10 +8,15 @@
 #define CURL_DISABLE_DEPRECATION /* the successor of CURLOPT_PROTOCOLS needs 7.85 */
 #include <blixard/library.h>
 #include <curl/curl.h>
+#include <stdio.h>
+#include <unistd.h>
 
 #define SONAME        "libcurl.so.4"
 
 #define REDIRECTS_MAX 10L
+
+/* Without it, the API of GitHub sends the description of a private file in place of its bytes. */
+#define ACCEPT_FILE "Accept: application/octet-stream, */*;q=0.1"
 
 /* A download fails if it has no connection, or hardly a byte, for this time. */
 #define STALL_S           30L
@@ -23,7 +28,8 @@
 	F(easy_setopt)                                                                             \
 	F(easy_perform)                                                                            \
 	F(easy_getinfo)                                                                            \
-	F(easy_strerror)
+	F(easy_strerror)                                                                           \
+	F(slist_append)
 
 static struct {
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is the name of a member */
@@ -56,22 +62,65 @@ static size_t on_body(char *bytes, size_t size, size_t count, void *easy)
 	return count;
 }
 
-static bool set_options(CURL *easy, const char *url, char detail[CURL_ERROR_SIZE])
+/* libcurl sends the header Authorization to no other host than that of the URL. */
+static bool set_options(CURL *easy, const struct download *download, char detail[CURL_ERROR_SIZE])
 {
+	const char *header = download->authorization;
+	struct curl_slist *headers = header != NULL ? curl.slist_append(NULL, header) : NULL;
 	const long protocols = CURLPROTO_HTTP | CURLPROTO_HTTPS;
 
 #define SET(option, value) (curl.easy_setopt(easy, CURLOPT_##option, value) == CURLE_OK)
-	return SET(URL, url) && SET(PROTOCOLS, protocols) && SET(REDIR_PROTOCOLS, protocols) &&
-	       SET(FOLLOWLOCATION, 1L) && SET(MAXREDIRS, REDIRECTS_MAX) && SET(FAILONERROR, 1L) &&
+	return (header == NULL ||
+		       (headers != NULL && curl.slist_append(headers, ACCEPT_FILE) != NULL &&
+			       SET(HTTPHEADER, headers))) &&
+	       SET(URL, download->url) && SET(PROTOCOLS, protocols) &&
+	       SET(REDIR_PROTOCOLS, protocols) && SET(FOLLOWLOCATION, 1L) &&
+	       SET(MAXREDIRS, REDIRECTS_MAX) && SET(FAILONERROR, 1L) &&
 	       SET(CONNECTTIMEOUT, STALL_S) && SET(LOW_SPEED_TIME, STALL_S) &&
 	       SET(LOW_SPEED_LIMIT, STALL_BYTES_PER_S) && SET(BUFFERSIZE, (long)PROGRAM_CHUNK) &&
 	       SET(USERAGENT, "blixard/" BLX_VERSION_STRING) && SET(WRITEFUNCTION, on_body) &&
 	       SET(WRITEDATA, easy) && SET(ERRORBUFFER, detail);
 }
 
+static void check_proxy(CURL *easy)
+{
+	long status = 0;
+
+	(void)curl.easy_getinfo(easy, CURLINFO_HTTP_CONNECTCODE, &status);
+	if (status == 0) {
+		(void)curl.easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
+		status = status == 407 ? status : 0;
+	}
+	if (status != 0 && status / 100 != 2) {
+		child_fail(RECORD_FAILURE,
+			"the proxy has refused the request with status %ld; check https_proxy and "
+			"http_proxy of blixard-programs@.service",
+			status);
+	}
+}
+
+__attribute__((noreturn)) static void fail_by_status(CURL *easy, long status)
+{
+	struct record_head head = {.type = RECORD_FAILURE};
+	char text[REQUEST_MESSAGE_MAX];
+	curl_off_t pause_s = 0;
+
+#if LIBCURL_VERSION_NUM >= 0x074200
+	(void)curl.easy_getinfo(easy, CURLINFO_RETRY_AFTER, &pause_s);
+#endif
+	head.size = pause_s > 0 ? (uint64_t)pause_s : 0;
+	head.len = (uint32_t)snprintf(text, sizeof text,
+		"the server has answered with status %ld%s", status,
+		status == 401 || status == 403
+			? "; a private server needs a valid token in the program's \"secret\""
+			: "");
+	child_send(head, text);
+	_exit(1);
+}
+
 /* A message goes into a record of the cluster. So it is the same for each attempt, and does not
  * quote the URL, which may have a password. */
-void child_download(const char *url)
+void child_download(const void *download)
 {
 	char detail[CURL_ERROR_SIZE] = "";
 	long status = 0;
@@ -82,8 +131,11 @@ void child_download(const char *url)
 		child_fail(RECORD_MISSING, "this host cannot load " SONAME "; install libcurl");
 	}
 	easy = curl.easy_init();
-	code = easy != NULL && set_options(easy, url, detail) ? curl.easy_perform(easy)
-							      : CURLE_FAILED_INIT;
+	code = easy != NULL && set_options(easy, download, detail) ? curl.easy_perform(easy)
+								   : CURLE_FAILED_INIT;
+	if (code != CURLE_OK && easy != NULL) {
+		check_proxy(easy);
+	}
 	if (code == CURLE_UNSUPPORTED_PROTOCOL) {
 		child_fail(RECORD_FAILURE, "only HTTP and HTTPS are supported");
 	}
@@ -103,6 +155,6 @@ void child_download(const char *url)
 	}
 	(void)curl.easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
 	if (status / 100 != 2) {
-		child_fail(RECORD_FAILURE, "the server has answered with status %ld", status);
+		fail_by_status(easy, status);
 	}
 }

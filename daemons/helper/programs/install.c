@@ -7,11 +7,9 @@
 #include "core/os/tls/sha256.h"
 #include "core/base/package.h"
 #include "systemd/units/allow_list.h"
-#include "systemd/units/unit_list.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -21,61 +19,17 @@
 #define SILENCE_MAX_MS 120000
 
 /* After a failure: the sender must be able to read the answer before its writes fail. */
-#define LINGER_MS    2000
-
-#define TAR_MAGIC_AT 257
+#define LINGER_MS 2000
 
 /* ---- before the transfer ----------------------------------------------------------- */
 
 static int check_list(const struct program *program)
 {
-	struct blx__allow_list *list;
-	char path[PATH_MAX];
-	bool is_allowed;
+	struct blx__allow_list *list = NULL;
+	int rv = program_read_list(program, &list);
 
-	(void)snprintf(path, sizeof path, "%s/etc/blixard.units", program->root);
-	list = blx__allow_list_create(path, program->root[0] == '\0' ? BLX__KEPT_LIST : NULL);
-	if (list == NULL) {
-		return BLX_ENOMEM;
-	}
-	is_allowed = blx__allow_list_update(list, NULL) == 0 && blx__allow_list_has_programs(list);
 	blx__allow_list_destroy(list);
-	return is_allowed ? 0
-			  : request_fail(program->request, BLX_EPERM,
-				    "/etc/blixard.units allows no delivered programs; add a line "
-				    "\"program\", for example by \"blixard node allow\"");
-}
-
-/* Returns the names for a package that is no archive, with a slash between them. */
-static const char *names_of(const struct program *program)
-{
-	const char *names = request_text(program->request, "names");
-
-	return names != NULL ? names : "";
-}
-
-/* Makes each name in the directory of a program a hard link to its package. */
-static int add_names(const struct program *program, const char *dir)
-{
-	char package[PROGRAM_PATH_SIZE + sizeof PROGRAM_PACKAGE];
-	char path[PROGRAM_PATH_SIZE + sizeof PROGRAM_FILES + BLX__PACKAGE_NAME_SIZE];
-	size_t len;
-
-	(void)snprintf(package, sizeof package, "%s/" PROGRAM_PACKAGE, dir);
-	for (const char *name = names_of(program); *name != '\0';
-		name += len + (name[len] == '/')) {
-		len = strcspn(name, "/");
-		if (len >= BLX__PACKAGE_NAME_SIZE || (len <= 2 && strspn(name, ".") == len)) {
-			return request_fail(program->request, BLX_EINVAL,
-				"read request: \"names\" has an invalid name");
-		}
-		(void)snprintf(path, sizeof path, "%s/" PROGRAM_FILES "/%.*s", dir, (int)len, name);
-		if (link(package, path) != 0 && errno != EEXIST) {
-			return program_fail(program, "create", path);
-		}
-	}
-	(void)snprintf(path, sizeof path, "%s/" PROGRAM_FILES, dir);
-	return program_sync_dir(program, path);
+	return rv;
 }
 
 static int note_upload(const struct program *program, const char *dir)
@@ -97,9 +51,9 @@ static int note_upload(const struct program *program, const char *dir)
 }
 
 /* The sync is for a process that has died behind its rename(). */
-static int confirm(struct program *program, bool is_unpacked)
+static int confirm(struct program *program)
 {
-	int rv = is_unpacked ? 0 : add_names(program, program->digest);
+	int rv = program_add_forms(program);
 
 	rv = rv != 0 ? rv : note_upload(program, program->digest);
 	rv = rv != 0 ? rv : program_sync_dir(program, ".");
@@ -130,6 +84,7 @@ static int open_part(struct program *program)
 		return program_fail(program, "create", program->part);
 	}
 	program->part_fd = open(program->part, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	(void)unlinkat(program->part_fd, PROGRAM_UNPACKED, 0);
 	(void)fchmodat(program->part_fd, PROGRAM_PACKAGE, 0600, 0);
 	program->package_fd = openat(
 		program->part_fd, PROGRAM_PACKAGE, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
@@ -143,17 +98,34 @@ static int open_part(struct program *program)
 /* BLX_EEXIST: the program is there. */
 static int begin(struct program *program)
 {
-	bool is_unpacked = false;
 	int rv = program_lock(program);
 
-	if (rv == 0 && program_is_whole(program->digest, &program->size, &is_unpacked)) {
-		return confirm(program, is_unpacked);
+	if (rv == 0 && program_is_whole(program->digest, &program->size)) {
+		return confirm(program);
 	}
 	rv = rv != 0 ? rv : check_list(program);
 	return rv != 0 ? rv : open_part(program);
 }
 
 /* ---- after the transfer ------------------------------------------------------------ */
+
+/* The usual causes of a download with other bytes. */
+static const char *hint_of_package(const struct program *program)
+{
+	char head[BLX__PACKAGE_HEAD_SIZE];
+	ssize_t len = pread(program->package_fd, head, sizeof head, 0);
+
+	switch (blx__package_kind_of(head, len > 0 ? (size_t)len : 0)) {
+	case BLX__PACKAGE_PAGE:
+		return ", a web page such as that of a login";
+	case BLX__PACKAGE_LFS:
+		return ", a pointer of Git LFS";
+	case BLX__PACKAGE_COMPRESSED:
+		return ", a compressed file";
+	default:
+		return "";
+	}
+}
 
 /* Hashes the file, and not the stream, because several sources may have written it. */
 static int verify(struct program *program)
@@ -176,44 +148,9 @@ static int verify(struct program *program)
 	}
 	if (rv == 0 && strcmp(found, program->digest) != 0) {
 		rv = request_fail(program->request, BLX_ECORRUPT,
-			"wrong SHA-256: expected %s, got %s", program->digest, found);
+			"wrong SHA-256: expected %s, got %s%s", program->digest, found,
+			hint_of_package(program));
 	}
-	return rv;
-}
-
-/* A URL such as /tarball/v1 does not say that it is one. A zip is left alone, for it may be a jar.
- */
-static bool looks_like_tar(int fd)
-{
-	static const char *const magics[] = {"\x1f\x8b", "BZh", "\3757zXZ", "\x28\xb5\x2f\xfd"};
-	char head[TAR_MAGIC_AT + sizeof "ustar"] = {0};
-	bool is_tar = pread(fd, head, sizeof head, 0) > 0 &&
-		      memcmp(head + TAR_MAGIC_AT, "ustar", strlen("ustar")) == 0;
-
-	for (size_t i = 0; i < sizeof magics / sizeof magics[0]; i++) {
-		is_tar = is_tar || memcmp(head, magics[i], strlen(magics[i])) == 0;
-	}
-	return is_tar;
-}
-
-static int create_files(struct program *program)
-{
-	bool is_archive = names_of(program)[0] == '\0' || looks_like_tar(program->package_fd);
-	int dir_fd = -1;
-	int rv;
-
-	if (fchmod(program->package_fd, is_archive ? 0444 : 0555) == 0 &&
-		mkdirat(program->part_fd, PROGRAM_FILES, 0755) == 0) {
-		dir_fd = openat(program->part_fd, PROGRAM_FILES, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	}
-	if (dir_fd < 0) {
-		return program_fail(program, "create", PROGRAM_FILES);
-	}
-	/* The kernel executes no file that is open for writing. */
-	(void)close(program->package_fd);
-	program->package_fd = -1;
-	rv = is_archive ? program_unpack(program, dir_fd) : add_names(program, program->part);
-	(void)close(dir_fd);
 	return rv;
 }
 
@@ -221,7 +158,7 @@ static int publish(struct program *program)
 {
 	int rv = verify(program);
 
-	rv = rv != 0 ? rv : create_files(program);
+	rv = rv != 0 ? rv : program_create_forms(program);
 	rv = rv != 0 ? rv : note_upload(program, program->part);
 	if (rv == 0 && fchmod(program->part_fd, 0755) != 0) {
 		rv = program_fail(program, "change", program->part);
@@ -353,7 +290,7 @@ static int take_download(struct program *program, struct child *child, struct re
 	return rv;
 }
 
-static int download_package(struct program *program, const char *url)
+static int download_package(struct program *program, const struct download *download)
 {
 	BLX__CLEANUP_FREE struct record *record = blx__calloc(1, sizeof *record);
 	struct child child = {.program = program, .failure_code = BLX_EFAILED};
@@ -368,7 +305,7 @@ static int download_package(struct program *program, const char *url)
 		return request_fail(
 			program->request, BLX_EIO, "open /dev/null: %s", strerror(errno));
 	}
-	rv = child_start(&child, child_download, url, null_fd);
+	rv = child_start(&child, child_download, download, null_fd);
 	(void)close(null_fd);
 	rv = rv != 0 ? rv : take_download(program, &child, record);
 	child_finish(&child);
@@ -377,10 +314,14 @@ static int download_package(struct program *program, const char *url)
 
 int program_download(struct program *program)
 {
-	const char *url = request_text(program->request, "url");
-	int rv = url != NULL ? begin(program)
-			     : request_fail(program->request, BLX_EINVAL,
-				       "read request: \"url\" must be a string");
+	struct download download = {.url = NULL};
+	int rv = request_text(program->request, "url") != NULL
+			 ? begin(program)
+			 : request_fail(program->request, BLX_EINVAL,
+				   "read request: \"url\" must be a string");
 
-	return end(program, rv != 0 ? rv : download_package(program, url));
+	rv = rv != 0 ? rv : download_init(&download, program);
+	rv = rv != 0 ? rv : download_package(program, &download);
+	download_finish(&download);
+	return end(program, rv);
 }

@@ -5,9 +5,12 @@
 #include "core/base/codec.h"
 #include "core/base/error.h"
 #include "core/base/hex.h"
+#include "systemd/units/allow_list.h"
+#include "systemd/units/unit_list.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -87,7 +90,7 @@ int program_lock(struct program *program)
 	return rv;
 }
 
-bool program_is_whole(const char *digest, uint64_t *ret_size, bool *ret_is_unpacked)
+bool program_is_whole(const char *digest, uint64_t *ret_size)
 {
 	char files[PROGRAM_PATH_SIZE];
 	char package[PROGRAM_PATH_SIZE];
@@ -99,6 +102,25 @@ bool program_is_whole(const char *digest, uint64_t *ret_size, bool *ret_is_unpac
 		return false;
 	}
 	*ret_size = (uint64_t)status.st_size;
-	*ret_is_unpacked = (status.st_mode & S_IXUSR) == 0;
 	return true;
+}
+
+int program_read_list(const struct program *program, struct blx__allow_list **ret_list)
+{
+	struct blx__allow_list *list;
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof path, "%s/etc/blixard.units", program->root);
+	list = blx__allow_list_create(path, program->root[0] == '\0' ? BLX__KEPT_LIST : NULL);
+	if (list == NULL) {
+		return BLX_ENOMEM;
+	}
+	if (blx__allow_list_update(list, NULL) != 0 || !blx__allow_list_has_programs(list)) {
+		blx__allow_list_destroy(list);
+		return request_fail(program->request, BLX_EPERM,
+			"/etc/blixard.units allows no delivered programs; add a line \"program\", "
+			"for example by \"blixard node allow\"");
+	}
+	*ret_list = list;
+	return 0;
 }

@@ -3,7 +3,9 @@
  * One program in the store, which is the working directory:
  *
  *	DIGEST/package   its bytes, which other hosts fetch
- *	DIGEST/files/    the archive unpacked, or hard links to a package that is no archive
+ *	DIGEST/files/    its forms: the entries of an archive, and hard links to the package
+ *	DIGEST/unpacked  empty; says that files/ has the entries, as does a package that is not
+ *	                 executable
  *	DIGEST/uploaded  empty; its time is that of the last upload
  *	DIGEST.part/     the same while it arrives or is removed. Only root can enter it
  *	.lock            has a locked byte for each program that a process changes
@@ -19,6 +21,7 @@
 #define PROGRAM_PART      ".part"
 #define PROGRAM_PACKAGE   "package"
 #define PROGRAM_FILES     "files"
+#define PROGRAM_UNPACKED  "unpacked"
 #define PROGRAM_UPLOADED  "uploaded"
 
 #define PROGRAM_PATH_SIZE (BLX__DIGEST_SIZE + 32)
@@ -55,9 +58,13 @@ int program_tell(struct program *program);
 /* Waits until no other process changes the program. */
 int program_lock(struct program *program);
 
-/* Returns whether the program with this digest is in the store, and then the size of its package
- * and whether it was unpacked. */
-bool program_is_whole(const char *digest, uint64_t *ret_size, bool *ret_is_unpacked);
+/* Returns whether the program with this digest is in the store, and then the size of its package.
+ */
+bool program_is_whole(const char *digest, uint64_t *ret_size);
+
+/* Returns the host's list of allowed units. BLX_EPERM: it allows no delivered programs. */
+struct blx__allow_list;
+int program_read_list(const struct program *program, struct blx__allow_list **ret_list);
 
 /* ---- disk.c ---- */
 
@@ -81,9 +88,21 @@ int program_remove_tree(const struct program *program, const char *path);
 int program_receive(struct program *program);
 int program_download(struct program *program);
 
+/* ---- forms.c ---- */
+
+/* Returns the forms of a whole program, as the list has them: "names", unless the package takes
+ * none, and "packed" if it is a zip archive without its entries. NULL: out of memory. */
+json_t *program_describe_forms(const char *digest);
+
+/* Creates DIGEST.part/files for the verified package. */
+int program_create_forms(struct program *program);
+
+/* Gives the whole program the forms of the request that it lacks. */
+int program_add_forms(struct program *program);
+
 /* ---- unpack.c ---- */
 
 /* Unpacks the verified package into the empty directory. */
-int program_unpack(struct program *program, int dir_fd);
+int program_unpack(struct program *program, int package_fd, int dir_fd);
 
 #endif

@@ -19,39 +19,13 @@
 /* An upload comes before the definition that names it. */
 #define UPLOAD_SPARED_S 3600
 
-#define NAMES_LEN_MAX   4096
-
 /* ---- list -------------------------------------------------------------------------- */
-
-/* Returns the names of a package that is no archive, with a slash between them. */
-static json_t *read_names(const char *digest)
-{
-	char names[NAMES_LEN_MAX + NAME_MAX + 2] = "";
-	char path[PROGRAM_PATH_SIZE];
-	const struct dirent *entry;
-	size_t len = 0;
-	DIR *dir;
-
-	(void)snprintf(path, sizeof path, "%s/" PROGRAM_FILES, digest);
-	dir = opendir(path);
-	while (dir != NULL && len < NAMES_LEN_MAX && (entry = readdir(dir)) != NULL) {
-		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0) {
-			len += (size_t)snprintf(names + len, sizeof names - len, "%s%s",
-				len > 0 ? "/" : "", entry->d_name);
-		}
-	}
-	if (dir != NULL) {
-		(void)closedir(dir);
-	}
-	make_printable(names);
-	return json_string(names);
-}
 
 static int list_entry(struct request *request, const char *name)
 {
 	char digest[BLX__DIGEST_SIZE];
-	bool is_unpacked = true;
 	uint64_t size = 0;
+	json_t *entry;
 	bool is_whole;
 
 	(void)snprintf(digest, sizeof digest, "%.64s", name);
@@ -60,10 +34,20 @@ static int list_entry(struct request *request, const char *name)
 			strcmp(name + strlen(digest), PROGRAM_PART) != 0)) {
 		return 0;
 	}
-	is_whole = program_is_whole(digest, &size, &is_unpacked);
-	return request_progress(request,
-		json_pack("{s:s, s:b, s:I, s:o*}", "sha256", digest, "whole", is_whole, "size",
-			(json_int_t)size, "names", is_unpacked ? NULL : read_names(digest)));
+	is_whole = program_is_whole(digest, &size);
+	entry = json_pack(
+		"{s:s, s:b, s:I}", "sha256", digest, "whole", is_whole, "size", (json_int_t)size);
+	if (is_whole) {
+		json_t *forms = program_describe_forms(digest);
+		int rv = json_object_update(entry, forms);
+
+		json_decref(forms);
+		if (rv != 0) {
+			json_decref(entry);
+			return BLX_ENOMEM;
+		}
+	}
+	return request_progress(request, entry);
 }
 
 static int list_programs(struct request *request)

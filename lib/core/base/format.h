@@ -176,6 +176,9 @@
 /* The first version in which the arguments of a run take rights: access/access_runs.h. */
 #define BLX__FORMAT_ARGS_RIGHTS 7
 
+/* The first version whose programs can name a secret for their download. */
+#define BLX__FORMAT_PROGRAM_TOKENS 7
+
 /* The first version that puts unstable hosts on probation. */
 #define BLX__FORMAT_HOST_PROBATION 7
 

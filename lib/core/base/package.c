@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/package.h"
 
+#include "core/base/c_locale.h"
+#include "core/base/hex.h"
+
 #include <string.h>
 
-#define MODE_SET_ID 06000
+#define MODE_SET_ID  06000
+
+#define TAR_MAGIC_AT 257
 
 /* Of a component with this length. */
 static bool is_here(const char *name, size_t len)
@@ -14,6 +19,104 @@ static bool is_here(const char *name, size_t len)
 static bool is_up(const char *name, size_t len)
 {
 	return len == 2 && name[0] == '.' && name[1] == '.';
+}
+
+/* ---- forms ------------------------------------------------------------------------- */
+
+enum blx__package_kind blx__package_kind_of(const void *head, size_t len)
+{
+	static const struct {
+		const char *magic;
+		size_t at;
+		enum blx__package_kind kind;
+	} kinds[] = {{"ustar", TAR_MAGIC_AT, BLX__PACKAGE_TAR},
+		{"\x1f\x8b", 0, BLX__PACKAGE_COMPRESSED}, {"BZh", 0, BLX__PACKAGE_COMPRESSED},
+		{"\3757zXZ", 0, BLX__PACKAGE_COMPRESSED},
+		{"\x28\xb5\x2f\xfd", 0, BLX__PACKAGE_COMPRESSED}, {"PK\3\4", 0, BLX__PACKAGE_ZIP},
+		{"7z\xbc\xaf", 0, BLX__PACKAGE_FOREIGN}, {"Rar!\x1a", 0, BLX__PACKAGE_FOREIGN},
+		{"\x04\x22\x4d\x18", 0, BLX__PACKAGE_FOREIGN}, {"LZIP", 0, BLX__PACKAGE_FOREIGN},
+		{"\x1f\x9d", 0, BLX__PACKAGE_FOREIGN}, {"!<arch>", 0, BLX__PACKAGE_FOREIGN},
+		{"\xed\xab\xee\xdb", 0, BLX__PACKAGE_FOREIGN}, {"<!DOCTYPE", 0, BLX__PACKAGE_PAGE},
+		{"<!doctype", 0, BLX__PACKAGE_PAGE}, {"<html", 0, BLX__PACKAGE_PAGE},
+		{"<?xml", 0, BLX__PACKAGE_PAGE}, {"version https://git-lfs", 0, BLX__PACKAGE_LFS}};
+
+	for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+		size_t magic_len = strlen(kinds[i].magic);
+
+		if (len >= kinds[i].at + magic_len &&
+			memcmp((const char *)head + kinds[i].at, kinds[i].magic, magic_len) == 0) {
+			return kinds[i].kind;
+		}
+	}
+	return BLX__PACKAGE_OTHER;
+}
+
+/* An interpreter such as perl tolerates the carriage return behind an option. */
+bool blx__package_has_dos_interpreter(const void *head, size_t len)
+{
+	const char *line = head;
+	const char *end =
+		memchr(line, '\n', len < BLX__PACKAGE_HEAD_SIZE ? len : BLX__PACKAGE_HEAD_SIZE);
+
+	return end != NULL && end - line > 2 && line[0] == '#' && line[1] == '!' &&
+	       end[-1] == '\r' && memmem(line, (size_t)(end - line), " -", 2) == NULL;
+}
+
+static bool ends_like_archive(const char *name, size_t len, bool in_any_case)
+{
+	static const char *const endings[] = {".tar", ".tar.gz", ".tgz", ".tar.xz", ".txz",
+		".tar.bz2", ".tbz2", ".tar.zst", ".zip"};
+
+	for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
+		size_t ending_len = strlen(endings[i]);
+
+		if (len >= ending_len &&
+			(in_any_case ? blx__ascii_equal_nocase(
+					       name + len - ending_len, endings[i], ending_len)
+				     : memcmp(name + len - ending_len, endings[i], ending_len) ==
+						0)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+bool blx__package_is_archive(const char *name)
+{
+	return ends_like_archive(name, strlen(name), false);
+}
+
+bool blx__package_url_names_archive(const char *url)
+{
+	char name[BLX__PACKAGE_NAME_SIZE];
+
+	blx__package_name_of_url(url, name);
+	for (size_t len; *url != '\0'; url += len + (url[len] != '\0')) {
+		len = strcspn(url, "?&#");
+		if (ends_like_archive(url, len, true)) {
+			return true;
+		}
+	}
+	return name[0] == '\0';
+}
+
+bool blx__package_name_decode(const char *name, char ret_name[BLX__PACKAGE_NAME_SIZE])
+{
+	size_t len = 0;
+
+	for (const char *at = name; *at != '\0' && len + 1 < BLX__PACKAGE_NAME_SIZE; len++) {
+		int high = *at == '%' ? blx__hex_digit_any_case(at[1]) : -1;
+		int low = high >= 0 ? blx__hex_digit_any_case(at[2]) : -1;
+		int c = low >= 0 ? high << 4 | low : *at;
+
+		if (c < ' ' || c > '~' || c == '/') {
+			return false;
+		}
+		ret_name[len] = (char)c;
+		at += low >= 0 ? 3 : 1;
+	}
+	ret_name[len] = '\0';
+	return len < strlen(name) && !is_here(ret_name, len) && !is_up(ret_name, len);
 }
 
 void blx__package_name_of_url(const char *url, char ret_name[BLX__PACKAGE_NAME_SIZE])
@@ -58,7 +161,9 @@ int blx__package_clean_path(
 		len = strcspn(name, "/");
 		if (path[0] == '/' || is_up(name, len)) {
 			return blx__error_set(error, BLX_EINVAL,
-				"the path \"%.100s\" leaves the program's directory", path);
+				"the path \"%.100s\" leaves the program's directory; pack it from "
+				"its top, as by \"tar -C DIR .\"",
+				path);
 		}
 		if (is_here(name, len)) {
 			continue;
@@ -114,7 +219,8 @@ int blx__package_check_link(const char *path, const char *target, blx_error *err
 		}
 		if (target[0] == '/' || (is_up(name, len) && parents == 0)) {
 			return blx__error_set(error, BLX_EINVAL,
-				"the link \"%.70s\" to \"%.70s\" leaves the program's directory",
+				"the link \"%.44s\" to \"%.44s\" leaves the program's directory; "
+				"pack the file itself, as by \"tar -h\" or \"venv --copies\"",
 				path, target);
 		}
 		parents -= is_up(name, len);

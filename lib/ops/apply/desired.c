@@ -7,6 +7,7 @@
 #include "ops/apply/jobs.h"
 #include "ops/apply/nodes.h"
 #include "ops/apply/on.h"
+#include "ops/apply/program_files.h"
 #include "ops/apply/programs.h"
 #include "ops/apply/shape.h"
 #include "ops/apply/slips.h"
@@ -454,6 +455,7 @@ void blx__desired_finish(struct desired *desired)
 	json_decref(desired->rollback);
 	json_decref(desired->left_out);
 	json_decref(desired->packages);
+	blx__program_files_destroy(desired->programs);
 	blx__problems_finish(&desired->problems);
 	blx__problems_finish(&desired->faults);
 	*desired = (struct desired){0};

@@ -59,6 +59,7 @@ struct desired {
 	json_t *shapes[SECTIONS]; /* of blx__shape_create(), once needed */
 	json_t *left_out;         /* what the cluster has and no entry can express; NULL: nothing */
 	json_t *packages; /* by the path of a program: its "sha256" and "bytes"; may be NULL */
+	struct program_files *programs; /* the list of those paths; may be NULL */
 	struct problems problems;
 	size_t absent; /* entries with that key; each is one of the errors */
 	/* The faults of the settings. They are errors unless the cluster has these very values. */

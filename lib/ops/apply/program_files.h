@@ -1,46 +1,44 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Looks for a command in the source of a delivered program, before any host has it. */
+/* What a host will have in the directory of a delivered program, as its source shows. */
 #ifndef BLX_APPLY_PROGRAM_FILES_H
 #define BLX_APPLY_PROGRAM_FILES_H
 
-#include <stdbool.h>
-#include <string.h>
+#include "core/archive/listing.h"
+
+enum program_form { PROGRAM_DIRECTORY, PROGRAM_ARCHIVE, PROGRAM_SINGLE };
+
+struct program_files {
+	struct program_files *next; /* owned */
+	enum program_form form;
+	enum blx__package_kind kind; /* of a single program */
+	bool is_listed;              /* of an archive. False: this machine cannot read archives */
+	struct blx__listing listing;
+	blx_error refusal; /* of every host; code 0: none */
+	const char *name;  /* the last component of the source */
+	char source[];
+};
 
 enum program_file {
 	PROGRAM_FILE_FINE, /* or only a host can tell */
 	PROGRAM_FILE_ABSENT,
 	PROGRAM_FILE_DIRECTORY,
-	PROGRAM_FILE_PLAIN /* it may not be executed */
+	PROGRAM_FILE_PLAIN, /* it may not be executed */
+	PROGRAM_FILE_DOS    /* a script whose first line ends in CRLF */
 };
 
-/* source is a directory, an archive or a single program. command is relative to its top. */
-enum program_file blx__program_file_find(const char *source, const char *command);
+/* Finds a directory, an archive or a single program in the list, or reads and adds it. NULL: out of
+ * memory. */
+const struct program_files *blx__program_files_get(struct program_files **list, const char *source);
+void blx__program_files_destroy(struct program_files *list);
 
-/* archive_libarchive.c, or archive_none.c. path has no empty component, and none that is ".". */
-enum program_file blx__archive_file_find(const char *archive, const char *path);
+/* path is relative to the top of the program. */
+enum program_file blx__program_file_find(const struct program_files *files, const char *path);
 
-#define PROGRAM_PATH_SIZE 1024
+/* Returns a directory at the top of an archive that has the path, as "npm pack" makes. NULL: none.
+ */
+const char *blx__program_file_find_folder(const struct program_files *files, const char *path);
 
-/* Drops those components. False: the rest does not fit, or a component is "..". */
-static inline bool blx__program_path_clean(const char *path, char ret_path[PROGRAM_PATH_SIZE])
-{
-	size_t len = 0;
-
-	for (size_t part; *path != '\0'; path += part + (path[part] == '/')) {
-		part = strcspn(path, "/");
-		if (len + part + 2 > PROGRAM_PATH_SIZE ||
-			(part == 2 && strncmp(path, "..", 2) == 0)) {
-			return false;
-		}
-		if (part > 1 || (part == 1 && path[0] != '.')) {
-			ret_path[len] = '/';
-			len += len > 0;
-			memcpy(ret_path + len, path, part);
-			len += part;
-		}
-	}
-	ret_path[len] = '\0';
-	return true;
-}
+/* Computes what sha256sum prints for a single program. False: it cannot be read. */
+bool blx__program_file_checksum(const struct program_files *files, char ret_sha256[65]);
 
 #endif

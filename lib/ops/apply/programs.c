@@ -2,7 +2,7 @@
 #include "ops/apply/programs.h"
 
 #include "core/base/error.h"
-#include "ops/apply/program_files.h"
+#include "ops/apply/program_check.h"
 #include "ops/base/json.h"
 
 #include <blixard/blixard.h>
@@ -12,34 +12,23 @@
 
 #define STAND_IN "0000000000000000000000000000000000000000000000000000000000000000"
 
-static const struct node *field_of(const struct node *map, const char *name)
-{
-	for (size_t i = 0; map != NULL && map->kind == NODE_MAP && i < map->count; i += 2) {
-		if (strcmp(map->items[i]->text, name) == 0 &&
-			!blx__node_is_null(map->items[i + 1])) {
-			return map->items[i + 1];
-		}
-	}
-	return NULL;
-}
-
 /* A single value is a path, unless it is spelled as the option is: url=URL,sha256=CHECKSUM. */
 static const struct node *path_of(const struct node *program)
 {
 	const char *text = program != NULL ? blx__node_text(program) : NULL;
 
 	if (text == NULL) {
-		return field_of(program, "path");
+		return blx__program_field(program, "path");
 	}
 	return text[0] == '\0' || text[0] == '{' || strncmp(text, "url=", 4) == 0 ||
-			       strncmp(text, "sha256=", 7) == 0
+			       strncmp(text, "sha256=", 7) == 0 || strncmp(text, "secret=", 7) == 0
 		       ? NULL
 		       : program;
 }
 
 char *blx__program_source(const char *base, const struct node *definition)
 {
-	const struct node *node = path_of(field_of(definition, "program"));
+	const struct node *node = path_of(blx__program_field(definition, "program"));
 	const char *path = node != NULL ? blx__node_text(node) : NULL;
 	char *source = NULL;
 
@@ -78,41 +67,13 @@ static json_t *package_of(struct desired *desired, const char *source, blx_error
 		return package;
 	}
 	desired->packages = desired->packages != NULL ? desired->packages : json_object();
-	package = json_pack(
-		"{s:s, s:I, s:{}}", "sha256", sha256, "bytes", (json_int_t)size, "commands");
+	package = json_pack("{s:s, s:I}", "sha256", sha256, "bytes", (json_int_t)size);
 	blx_free(sha256);
 	if (json_object_set_new_nocheck(desired->packages, source, package) != 0) {
 		(void)blx__error_set(error, BLX_ENOMEM, "out of memory");
 		return NULL;
 	}
 	return package;
-}
-
-/* A command with a relative path is a file of the program. The package remembers each answer. */
-static void command_check(
-	json_t *package, const char *source, const struct node *command, blx_error *error)
-{
-	static const char *const faults[] = {[PROGRAM_FILE_ABSENT] = "is not in",
-		[PROGRAM_FILE_DIRECTORY] = "is a directory in",
-		[PROGRAM_FILE_PLAIN] = "is not executable in"};
-	const struct node *first =
-		command != NULL && command->count > 0 ? command->items[0] : command;
-	json_t *known = json_object_get(package, "commands");
-	json_int_t found;
-
-	if (first == NULL || first->text[0] == '/' || strchr(first->text, '/') == NULL ||
-		strchr(first->text, ' ') != NULL || error->code != 0) {
-		return;
-	}
-	if (json_object_get(known, first->text) == NULL) {
-		(void)json_object_set_new(known, first->text,
-			json_integer(blx__program_file_find(source, first->text)));
-	}
-	found = json_integer_value(json_object_get(known, first->text));
-	if (found != PROGRAM_FILE_FINE) {
-		(void)blx__error_set(error, BLX_EINVAL, "the command %.200s %s %.200s", first->text,
-			faults[found], source);
-	}
 }
 
 static int append(struct syntax *syntax, struct node *parent, struct node *item)
@@ -144,14 +105,18 @@ const struct node *blx__program_expand(struct desired *desired, struct syntax *s
 	const char *base, const struct section *section, const struct node *const pair[2],
 	const char **ret_absent)
 {
-	const struct node *program = field_of(pair[1], "program");
-	const struct node *given = field_of(program, "sha256");
+	const struct node *program = blx__program_field(pair[1], "program");
 	blx_error why = BLX_ERROR_INIT;
 	json_t *package = NULL;
 	const char *sha256;
 	char *source;
 
-	if (section->record != BLX_RECORD_SERVICE || path_of(program) == NULL) {
+	if (section->record != BLX_RECORD_SERVICE || program == NULL) {
+		return pair[1];
+	}
+	if (path_of(program) == NULL) {
+		blx__program_check_url(&(struct program_check){
+			syntax, section->kind, pair[0]->text, pair[1], program});
 		return pair[1];
 	}
 	source = path_fault(base, program) == NULL ? blx__program_source(base, pair[1]) : NULL;
@@ -163,15 +128,11 @@ const struct node *blx__program_expand(struct desired *desired, struct syntax *s
 		(void)blx__error_set(&why, BLX_ENOMEM, "out of memory");
 	}
 	sha256 = blx__field_string(package, "sha256");
-	if (package != NULL && given != NULL && strcmp(given->text, sha256) != 0) {
-		(void)blx__error_set(&why, BLX_EINVAL, "%.200s has the sha256 %s, and not %.64s",
-			source, sha256, given->text);
-	}
 	if (package != NULL) {
-		command_check(package, source, field_of(pair[1], "command"), &why);
-		command_check(
-			package, source, field_of(field_of(pair[1], "check"), "command"), &why);
-		command_check(package, source, field_of(pair[1], "reload_test"), &why);
+		const struct program_check check = {syntax, section->kind, pair[0]->text, pair[1],
+			program, blx__program_files_get(&desired->programs, source)};
+
+		blx__program_check_files(&check, sha256, &why);
 	}
 	free(source);
 	if (why.code != 0) {

@@ -25,7 +25,8 @@
 
 /* The nodes, as far as the client may read them. */
 struct hosts {
-	json_t *rows; /* owned; for each healthy node that runs services, its report on programs */
+	json_t *rows; /* owned; for each healthy node that runs services, its report on programs, or
+			 null */
 	bool is_known;
 };
 
@@ -129,6 +130,18 @@ static bool is_asked(const json_t *node)
 	       !blx__field_is(node, "health", "Degraded");
 }
 
+static void rows_take(struct hosts *hosts, const char *node, const void *report, size_t len)
+{
+	json_t *record = json_loadb(report, len, 0, NULL);
+	json_t *rows = json_object_get(record, "programs");
+
+	if (json_object_get(hosts->rows, node) != NULL) {
+		(void)json_object_set_new(
+			hosts->rows, node, rows != NULL ? json_incref(rows) : json_array());
+	}
+	json_decref(record);
+}
+
 static int hosts_read_dir(struct hosts *hosts, const struct run *run, const char *dir)
 {
 	struct pager pager = {.client = run->client,
@@ -137,17 +150,47 @@ static int hosts_read_dir(struct hosts *hosts, const struct run *run, const char
 	bool has_nodes = strcmp(dir, "/:nodes") == 0;
 
 	while (blx__pager_next(&pager, NULL)) {
-		json_t *record = json_loadb(pager.entry.value, pager.entry.value_len, 0, NULL);
+		json_t *record =
+			has_nodes ? json_loadb(pager.entry.value, pager.entry.value_len, 0, NULL)
+				  : NULL;
 
 		if (has_nodes && is_asked(record)) {
-			(void)json_object_set_new(hosts->rows, pager.entry.name, json_array());
+			(void)json_object_set_new(hosts->rows, pager.entry.name, json_null());
 		} else if (!has_nodes) {
-			(void)json_array_extend(json_object_get(hosts->rows, pager.entry.name),
-				json_object_get(record, "programs"));
+			rows_take(
+				hosts, pager.entry.name, pager.entry.value, pager.entry.value_len);
 		}
 		json_decref(record);
 	}
 	return blx__pager_finish(&pager, 0);
+}
+
+/* A list leaves out what the client may not read, so a node without rows may have a report. */
+static int hosts_drop_hidden(struct hosts *hosts, const struct run *run)
+{
+	blx_read_opts opts = {sizeof opts, .timeout_ms = run->opts.timeout_ms};
+	char path[sizeof "/:units/" + BLX_NAME_SIZE];
+	const char *node;
+	json_t *rows;
+	void *next;
+	int rv = 0;
+
+	json_object_foreach_safe(hosts->rows, next, node, rows)
+	{
+		blx_value *value = NULL;
+
+		if (rv != BLX_ECANCELED && json_is_null(rows)) {
+			(void)snprintf(path, sizeof path, "/:units/%s", node);
+			rv = blx_get_consistent(run->client, path, &opts, &value, NULL, NULL);
+			if (rv == 0) {
+				rows_take(hosts, node, blx_value_data(value), blx_value_len(value));
+			} else if (rv == BLX_EPERM) {
+				(void)json_object_del(hosts->rows, node);
+			}
+			blx_value_free(value);
+		}
+	}
+	return rv == BLX_ECANCELED ? rv : 0;
 }
 
 /* Who may define a service need not be allowed to read the nodes. Returns 0 or BLX_ECANCELED. */
@@ -159,6 +202,7 @@ static int hosts_read(struct hosts *hosts, const struct run *run)
 	hosts->rows = json_object();
 	rv = hosts_read_dir(hosts, run, "/:nodes");
 	rv = rv != 0 ? rv : hosts_read_dir(hosts, run, "/:units");
+	rv = rv != 0 ? rv : hosts_drop_hidden(hosts, run);
 	hosts->is_known = rv == 0 && json_object_size(hosts->rows) > 0;
 	return rv == BLX_ECANCELED ? blx__error_set(run->error, rv, "canceled") : 0;
 }
@@ -245,6 +289,24 @@ static int program_send(
 	return 0;
 }
 
+/* Returns whether a stored definition names the program, which an earlier run has then sent. */
+static bool is_stored(const struct run *run, const json_t *program)
+{
+	const char *name;
+	json_t *one;
+
+	for (size_t i = SECTION_SERVICES; i < SECTIONS; i++) {
+		json_object_foreach(run->stored.values[i], name, one)
+		{
+			if (strstr(blx__field_string(one, "value"),
+				    blx__field_string(program, "sha256")) != NULL) {
+				return true;
+			}
+		}
+	}
+	return false;
+}
+
 /* A host that reports the program may be down, if another one cannot get it. */
 static int program_provide(struct run *run, const struct hosts *hosts, json_t *program)
 {
@@ -256,7 +318,8 @@ static int program_provide(struct run *run, const struct hosts *hosts, json_t *p
 		return 0;
 	}
 	if (run->opts.dry_run) {
-		(void)json_object_set_new(program, "sent", json_true());
+		(void)json_object_set_new(
+			program, "sent", json_boolean(hosts->is_known || !is_stored(run, program)));
 		return 0;
 	}
 	return program_send(run, hosts, program, path);

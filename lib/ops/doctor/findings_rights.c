@@ -165,6 +165,7 @@ static void inputs_add(struct user *user, const json_t *definition)
 		input_add(user, source, true);
 	}
 	input_add(user, json_object_get(definition, "fence_secret"), true);
+	input_add(user, json_object_get(json_object_get(definition, "program"), "secret"), true);
 }
 
 /* No rule can grant a drain or a migration without these two. So they are named only before the

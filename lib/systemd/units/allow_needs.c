@@ -5,6 +5,7 @@
 #include "store/kv/json.h"
 #include "store/record/cluster/fence_agent.h"
 #include "store/record/deployment/vip.h"
+#include "store/record/service/program.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/service/privileges.h"
 #include "store/record/service/run_user.h"
@@ -369,6 +370,9 @@ static void search_commands(struct search *search, const json_t *record, const j
 				deployment[0] != '\0' ? deployment : search->name, search->user);
 		}
 		search_need(search, &(struct need){BLX__ALLOW_PROGRAM, &search->unit, "", false});
+		if (json_string_length(json_object_get(program, "secret")) > 0) {
+			search_name(search, BLX__ALLOW_CREDENTIAL, BLX__PROGRAM_CREDENTIAL);
+		}
 		return;
 	}
 	search_name(search, BLX__ALLOW_COMMAND, string_of(json_array_get(command, 0)));

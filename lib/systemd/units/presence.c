@@ -206,6 +206,9 @@ enum blx__presence blx__program_presence(const char *path, const char *mounts)
 		return presence;
 	}
 	presence = file_presence(interpreter, mounts);
+	if (presence == BLX__MISSING && strchr(interpreter, '\r') != NULL) {
+		return BLX__DOS_INTERPRETER;
+	}
 	return presence == BLX__MISSING || presence == BLX__NOT_EXECUTABLE ? BLX__NO_INTERPRETER
 									   : presence;
 }

@@ -13,7 +13,8 @@ enum blx__presence {
 	BLX__PRESENT,
 	BLX__MISSING,
 	BLX__NOT_EXECUTABLE, /* of a program */
-	BLX__NO_INTERPRETER  /* of a script: the program after its "#!" cannot be run */
+	BLX__NO_INTERPRETER, /* of a script: the program after its "#!" cannot be run */
+	BLX__DOS_INTERPRETER /* likewise, because that line ends in CRLF */
 };
 
 /* Returns the content of /proc/self/mountinfo, for free(). NULL: it cannot be read. */

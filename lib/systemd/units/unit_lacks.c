@@ -157,6 +157,9 @@ static bool is_lacking(const struct blx__unit_need *need)
 
 static const char *fault_of_program(enum blx__presence presence)
 {
+	if (presence == BLX__DOS_INTERPRETER) {
+		return "has CRLF line ends; use dos2unix";
+	}
 	if (presence == BLX__NO_INTERPRETER) {
 		return "lacks the interpreter after its #!";
 	}

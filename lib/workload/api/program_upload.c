@@ -18,6 +18,14 @@
 /* Puts the operation and the path before the message of the packer. */
 static int fail_to_read(const char *path, const blx_error *why, blx_error *error)
 {
+	bool is_url = why->code == BLX_ENOENT &&
+		      (strncmp(path, "https://", 8) == 0 || strncmp(path, "http://", 7) == 0);
+
+	if (is_url) { /* it may have a token */
+		return blx__error_set(error, why->code,
+			"read the program: a URL is no path; write url=URL,sha256=CHECKSUM, or "
+			"{url: URL, sha256: CHECKSUM} in a file");
+	}
 	return blx__error_set(error, why->code, "read the program %.80s: %s", path, why->message);
 }
 

@@ -65,6 +65,7 @@ static bool is_changed(const struct blx__changed_inputs *changed, const struct b
 struct search {
 	struct blx__json_scan scan;
 	const struct blx__changed_inputs *changed;
+	bool has_tokens; /* as in the pass */
 	bool has_found;
 	struct blx__key input; /* if it has found one */
 };
@@ -103,6 +104,27 @@ static void search_dict(struct search *search, enum blx__input_kind kind)
 	}
 }
 
+static void search_program(struct search *search)
+{
+	if (blx__json_next(&search->scan) != '{') {
+		(void)blx__json_skip(&search->scan);
+		return;
+	}
+	for (size_t i = 0;; i++) {
+		char field[16] = "";
+		struct blx__json_text name = {.out = field, .room = sizeof field - 1};
+
+		if (!search_enter(search, '}', i, &name)) {
+			return;
+		}
+		if (strcmp(field, "secret") == 0) {
+			search_source(search, BLX__INPUT_SECRET);
+		} else {
+			(void)blx__json_skip(&search->scan);
+		}
+	}
+}
+
 /* A deployment has a definition in each of its versions. */
 /* NOLINTNEXTLINE(misc-no-recursion): the scan limits the depth */
 static void search_value(struct search *search)
@@ -124,6 +146,8 @@ static void search_value(struct search *search)
 			search_dict(search, BLX__INPUT_FILE);
 		} else if (strcmp(field, "secrets") == 0) {
 			search_dict(search, BLX__INPUT_SECRET);
+		} else if (search->has_tokens && strcmp(field, "program") == 0) {
+			search_program(search);
 		} else if (strcmp(field, "fence_secret") == 0) {
 			search_source(search, BLX__INPUT_SECRET);
 		} else if (open == '[' || strcmp(field, "versions") == 0 ||
@@ -159,8 +183,9 @@ static int search_parsed(struct search *search, const struct blx__item *item)
 	const char *secret = json_string_value(json_object_get(root, "fence_secret"));
 	struct blx__key key;
 
-	if (blx__sources_each(root, stop_at_changed, search) == 0 && secret != NULL &&
-		blx__source_key(BLX__INPUT_SECRET, secret, &key)) {
+	if (blx__sources_each(root, stop_at_changed, search) == 0 &&
+		(!search->has_tokens || blx__token_each(root, stop_at_changed, search) == 0) &&
+		secret != NULL && blx__source_key(BLX__INPUT_SECRET, secret, &key)) {
 		(void)stop_at_changed(BLX__INPUT_SECRET, &key, search);
 	}
 	json_decref(root);
@@ -278,7 +303,7 @@ struct likeness {
 static void fields_read(const struct blx__item *item, struct blx__buf *fields)
 {
 	static const char *const names[] = {
-		"colocation", "copy_digest", "copy_of", "files", "secrets", "versions"};
+		"colocation", "copy_digest", "copy_of", "files", "program", "secrets", "versions"};
 	struct blx__json_scan scan = blx__json_scan_of(blx__item_value(item), item->value_len);
 	bool has_more = false;
 
@@ -341,7 +366,7 @@ static int check_user(struct likeness *likeness, const struct blx__pass *pass,
 int blx__access_check_inputs(const struct blx__pass *pass, const struct blx__subject *subject,
 	const struct blx__tree *tree, const struct blx__changed_inputs *changed, blx_error *error)
 {
-	struct search search = {.changed = changed};
+	struct search search = {.changed = changed, .has_tokens = pass->has_tokens};
 	struct likeness likeness = {.is_copy = false};
 	int rv = 0;
 

@@ -25,6 +25,15 @@ static int check_source(enum blx__input_kind kind, const struct blx__key *key, v
 	return need(data, kind == BLX__INPUT_SECRET ? BLX__RIGHT_SVC : BLX__RIGHT_READ, key);
 }
 
+static int check_definition(const json_t *definition, struct check *check)
+{
+	int rv = blx__sources_each(definition, check_source, check);
+
+	return rv != 0 || !check->pass->has_tokens
+		       ? rv
+		       : blx__token_each(definition, check_source, check);
+}
+
 /* The rules for records refuse a name that is no key. */
 static int check_colocation(const json_t *root, struct check *check)
 {
@@ -44,16 +53,14 @@ int blx__access_check_sources(const struct blx__pass *pass, const struct blx__su
 	struct check check = {.pass = pass, .subject = subject, .error = error};
 	bool is_nomem = false;
 	json_t *root = blx__json_parse(value, len, 0, &is_nomem);
-	int rv = is_nomem ? BLX_ENOMEM : blx__sources_each(root, check_source, &check);
+	int rv = is_nomem ? BLX_ENOMEM : check_definition(root, &check);
 	json_t *version;
 	size_t i;
 
 	rv = rv != 0 ? rv : check_colocation(root, &check);
 	json_array_foreach(json_object_get(root, "versions"), i, version)
 	{
-		rv = rv != 0 ? rv
-			     : blx__sources_each(
-				       json_object_get(version, "template"), check_source, &check);
+		rv = rv != 0 ? rv : check_definition(json_object_get(version, "template"), &check);
 	}
 	json_decref(root);
 	return rv;

@@ -2,6 +2,7 @@
 #include "store/machine/access/rights.h"
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/mem.h"
 #include "store/record/cluster/release.h"
 #include "store/record/cluster/settings.h"
@@ -21,6 +22,7 @@ struct blx__rights {
 	_Atomic uint32_t refs;
 	bool hides_kept;
 	bool has_releases;
+	bool has_tokens;
 	size_t count;
 	struct blx__rights_rule *rules[]; /* owned; by subject */
 };
@@ -136,6 +138,8 @@ int blx__rights_of(const struct blx__tree *tree, struct blx__rights **ret_rights
 	rights->refs = 1;
 	rights->hides_kept = blx__kept_is_allowed(tree);
 	rights->has_releases = blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__RELEASES_VERSION;
+	rights->has_tokens =
+		blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_PROGRAM_TOKENS;
 	rv = rules_take(tree, rights);
 	if (rv != 0) {
 		blx__rights_unref(rights);
@@ -235,6 +239,7 @@ struct blx__pass blx__pass_of(const struct blx__rights *rights, const struct blx
 	}
 	pass.hides_kept = rights->hides_kept;
 	pass.has_releases = rights->has_releases;
+	pass.has_tokens = rights->has_tokens;
 	pass.groups[0] = group_of(rights, blx__subject_text(subject, text));
 	name = strchr(text, ':');
 	INVARIANT(name != NULL);

@@ -43,6 +43,7 @@ struct blx__pass {
 	bool is_bound;     /* by rules */
 	bool hides_kept;   /* a right at /:inputs must hold at all paths (record/input/kept.h) */
 	bool has_releases; /* their keys take the rights at their entries (cluster/release.h) */
+	bool has_tokens;   /* the cluster version knows the secrets of programs */
 	/* Revision of the change to check. Rules that are newer than the change do not allow the
 	 * subject to see it. 0: all rules count. */
 	uint64_t at;

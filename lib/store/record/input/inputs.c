@@ -276,6 +276,17 @@ static int each_of(json_t *dict, enum blx__input_kind kind, blx__source_cb *cb, 
 	return rv;
 }
 
+int blx__token_each(const json_t *definition, blx__source_cb *cb, void *data)
+{
+	const char *name = json_string_value(
+		json_object_get(json_object_get(definition, "program"), "secret"));
+	struct blx__key key;
+
+	return name != NULL && blx__source_key(BLX__INPUT_SECRET, name, &key)
+		       ? cb(BLX__INPUT_SECRET, &key, data)
+		       : 0;
+}
+
 int blx__sources_each(const json_t *definition, blx__source_cb *cb, void *data)
 {
 	int rv = each_of(json_object_get(definition, "secrets"), BLX__INPUT_SECRET, cb, data);

@@ -63,5 +63,7 @@ const struct blx__item *blx__source_item(
  * Returns that. */
 typedef int blx__source_cb(enum blx__input_kind kind, const struct blx__key *key, void *data);
 int blx__sources_each(const json_t *definition, blx__source_cb *cb, void *data);
+/* Likewise for the secret that its program is downloaded with. The unit does not get that. */
+int blx__token_each(const json_t *definition, blx__source_cb *cb, void *data);
 
 #endif

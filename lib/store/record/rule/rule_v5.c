@@ -3,6 +3,7 @@
 
 #include "core/base/format.h"
 #include "store/record/service/ports.h"
+#include "store/record/service/program.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/same.h"
 
@@ -25,6 +26,9 @@ void blx__rule_hide_later_fields(int kind, void *record, uint32_t version)
 			of->fields[i].since > version) {
 			blx__field_copy(&of->fields[i], record, &empty);
 		}
+	}
+	if (kind == BLX_RECORD_SERVICE) {
+		blx__program_hide_later(record, version);
 	}
 	/* Earlier members ignore a list of ports that has the number 0. */
 	if (version < BLX__FORMAT_AUTO_PORTS && kind == BLX_RECORD_SERVICE &&

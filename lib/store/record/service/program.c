@@ -2,6 +2,7 @@
 #include "store/record/service/program.h"
 
 #include "core/base/program_dir.h"
+#include "store/record/input/secret.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/service/unit_report.h"
 
@@ -28,8 +29,22 @@ static bool url_ok(const char *url)
 
 const struct blx__text_rule blx__rule_sha256 = {
 	blx__digest_is_valid, "64 hex digits in lower case, as sha256sum prints them"};
-const struct blx__text_rule blx__rule_program_url = {
-	url_ok, "an http:// or https:// URL in ASCII, without blanks, a user or a password"};
+const struct blx__text_rule blx__rule_program_url = {url_ok,
+	"an http:// or https:// URL in ASCII, without blanks, a user or a password; a "
+	"token belongs in \"secret\""};
+
+const struct blx__text_rule blx__rule_program_secret = {
+	blx__secret_name_ok, BLX__SECRET_NAME_MUST_BE};
+
+_Static_assert(sizeof((struct blx__program *)0)->secret == BLX__SECRET_NAME_SIZE, "it has a name");
+
+const char *blx__program_token_place(const char *url)
+{
+	const char *host = strstr(url, "://");
+
+	return host != NULL ? strstr(host + 3 + strcspn(host + 3, "/?#"), BLX__PROGRAM_TOKEN_WORD)
+			    : NULL;
+}
 
 static bool has_parent(const char *path)
 {
@@ -50,6 +65,9 @@ bool blx__program_may_run(const struct blx__service *service, const char *word)
 
 static const char *program_fault(const struct blx__service *service)
 {
+	if (service->program.secret[0] != '\0' && service->program.url[0] == '\0') {
+		return "a secret is the token for a download, so it needs a url";
+	}
 	if (!blx__service_has_program(service)) {
 		return service->program.url[0] != '\0'
 			       ? "a url needs the sha256 of the file, as sha256sum prints it"

@@ -9,15 +9,34 @@
 #define BLX_RECORD_PROGRAM_H
 
 #include "core/base/error.h"
+#include "core/base/format.h"
 #include "store/record/table/names.h"
 #include "store/record/table/structs.h"
 
 extern const struct blx__text_rule blx__rule_sha256;
 extern const struct blx__text_rule blx__rule_program_url;
+extern const struct blx__text_rule blx__rule_program_secret;
+
+/* A host's list knows the secret of a download as this credential. */
+#define BLX__PROGRAM_CREDENTIAL "program-token"
+
+/* Stands for the content of that secret in the URL. Without it, a header has the token. */
+#define BLX__PROGRAM_TOKEN_WORD "${BLIXARD_TOKEN}"
+
+/* Finds that word behind the URL's host. NULL: it is not there. */
+const char *blx__program_token_place(const char *url);
 
 static inline bool blx__service_has_program(const struct blx__service *service)
 {
 	return service->program.sha256[0] != '\0';
+}
+
+/* A member of an earlier version ignores a program with a secret, like any invalid object. */
+static inline void blx__program_hide_later(struct blx__service *service, uint32_t version)
+{
+	if (version < BLX__FORMAT_PROGRAM_TOKENS && service->program.secret[0] != '\0') {
+		service->program = (struct blx__program){.sha256 = ""};
+	}
 }
 
 /* Returns whether the owner reports that it can run neither the program nor an earlier one. */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "store/record/service/program.h"
+#include "store/record/table/checksum_text.h"
 #include "store/record/table/field_text.h"
 
 #include "core/base/assert.h"
@@ -86,12 +88,23 @@ static int parse_mac(struct blx__span text, json_t **ret_value, blx_error *error
 	return blx__string_parse((struct blx__span){mac, text.len}, ret_value, error);
 }
 
+static int parse_sha256(struct blx__span text, json_t **ret_value, blx_error *error)
+{
+	char digest[BLX__DIGEST_SIZE] = "";
+	int rv = text.len > 0 ? blx__checksum_parse(text, digest, error) : 0;
+
+	return rv != 0 ? rv : blx__string_parse(blx__span_of(digest), ret_value, error);
+}
+
 static int parse_string(
 	const struct blx__field *field, struct blx__span text, json_t **ret_value, blx_error *error)
 {
 	if (field->is_omitted && text.len == 0) {
 		return blx__typed_refuse(
 			error, text, "must not be empty; to have none, leave it out");
+	}
+	if (field->rule == &blx__rule_sha256) {
+		return parse_sha256(text, ret_value, error);
 	}
 	return field->rule == &blx__rule_mac ? parse_mac(text, ret_value, error)
 					     : blx__string_parse(text, ret_value, error);

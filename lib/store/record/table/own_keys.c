@@ -8,6 +8,7 @@
 #include "store/record/job/job.h"
 #include "store/record/rule/writers.h"
 #include "store/record/service/ports.h"
+#include "store/record/service/program.h"
 #include "store/record/table/added.h"
 #include "store/record/table/encode.h"
 #include "store/record/table/same.h"
@@ -67,6 +68,11 @@ static void search_fields(struct search *search, const struct blx__record *recor
 		would_lower(search, BLX__FORMAT_AUTO_PORTS) &&
 		blx__service_auto_ports(&search->decoded.service) > 0) {
 		lower(search, BLX__FORMAT_AUTO_PORTS, "ports");
+	}
+	if (record == blx__record_of(BLX_RECORD_SERVICE) &&
+		would_lower(search, BLX__FORMAT_PROGRAM_TOKENS) &&
+		search->decoded.service.program.secret[0] != '\0') {
+		lower(search, BLX__FORMAT_PROGRAM_TOKENS, "program");
 	}
 }
 
@@ -160,6 +166,7 @@ void blx__own_keys_hide(struct blx__service *service, uint32_t version)
 			blx__field_copy(field, service, &empty);
 		}
 	}
+	blx__program_hide_later(service, version);
 	if (version < BLX__FORMAT_AUTO_PORTS && blx__service_auto_ports(service) > 0) {
 		blx__field_copy(blx__field_find(record, "ports"), service, &empty);
 	}

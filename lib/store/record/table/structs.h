@@ -107,8 +107,9 @@ struct blx__check {
 
 /* The files that the cluster delivers for a service (service/program.h). */
 struct blx__program {
-	char sha256[65]; /* of their package, in lower-case hex; empty: it has none */
-	char url[512];   /* that has the package; empty: only hosts have it */
+	char sha256[65];  /* of their package, in lower-case hex; empty: it has none */
+	char url[512];    /* that has the package; empty: only hosts have it */
+	char secret[128]; /* the name of the secret with the token for that URL; empty: none */
 };
 
 #define BLX__CLEARANCES_MAX 64

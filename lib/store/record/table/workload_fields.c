@@ -121,8 +121,11 @@ static const struct blx__record data_record = PART("the data of a service", DATA
 static const struct blx__field program_fields[] = {
 	{RULED(struct blx__program, url, &blx__rule_program_url),
 		.help = "From which hosts download the package. It needs sha256."},
-	{RULED(struct blx__program, sha256, &blx__rule_sha256),
+	{RULED(struct blx__program, sha256, &blx__rule_sha256), .is_parsed = true,
 		.help = "The checksum of the package."},
+	{RULED(struct blx__program, secret, &blx__rule_program_secret),
+		.since = BLX__FORMAT_PROGRAM_TOKENS,
+		.help = "The secret with the token for a private server."},
 };
 
 static const struct blx__record program_record =

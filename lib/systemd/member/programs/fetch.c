@@ -35,6 +35,8 @@ struct blx__program_fetch {
 	struct blx__strings tried_nodes;
 	struct blx__strings tried_urls;
 	struct blx__strings names; /* that the helper was given */
+	bool unpacks;              /* likewise */
+	uint32_t wait_ms;          /* that a server has asked for */
 	unsigned asked;            /* nodes */
 	bool has_advanced;         /* by a node, since tried_nodes was empty */
 	bool has_wasted;
@@ -99,7 +101,9 @@ static void succeed(struct blx__program_fetch *fetch, bool was_there)
 	item->names = fetch->names;
 	fetch->names = older;
 	item->is_whole = true;
-	item->is_unpacked = false;               /* not known, so a further name takes a request */
+	/* Its kind is not known, so a further form takes a request. */
+	item->is_nameless = false;
+	item->is_packed = !fetch->unpacks;
 	item->seen = fetch->programs->scans + 1; /* a scan in flight may have missed it */
 	blx__program_fetch_cancel(fetch);
 }
@@ -140,7 +144,8 @@ static void fail(struct blx__program_fetch *fetch, const blx_error *why)
 							   : max_ms;
 		pause_ms = blx__backoff_next(&item->pause_ms, max_ms);
 	}
-	item->retry_ms = blx__program_now_ms(fetch->programs) + pause_ms;
+	item->retry_ms = blx__program_now_ms(fetch->programs) +
+			 (pause_ms > fetch->wait_ms ? pause_ms : fetch->wait_ms);
 	blx__program_fetch_cancel(fetch);
 }
 
@@ -285,6 +290,18 @@ static void take_progress(struct blx__program_fetch *fetch, const void *line, si
 	json_decref(root);
 }
 
+static void take_retry_after(struct blx__program_fetch *fetch, const void *line, size_t len)
+{
+	json_t *root = blx__json_loadb(line, len, 0);
+	json_int_t seconds = json_integer_value(json_object_get(root, "retry_after"));
+
+	if (seconds > 0) {
+		fetch->wait_ms = seconds < PAUSE_WASTED_MAX_MS / 1000 ? (uint32_t)seconds * 1000
+								      : PAUSE_WASTED_MAX_MS;
+	}
+	json_decref(root);
+}
+
 /* The first answer to "receive" tells the offset, and the second one is the last. */
 static bool take_line(void *data, const void *line, size_t len, blx_error *error)
 {
@@ -307,6 +324,8 @@ static bool take_line(void *data, const void *line, size_t len, blx_error *error
 	}
 	if (rv == 0) {
 		fetch->item->size = size;
+	} else {
+		take_retry_after(fetch, line, len);
 	}
 	return true;
 }
@@ -362,6 +381,23 @@ static json_t *encode_names(struct blx__program_fetch *fetch)
 	return blx__buf_ok(&fetch->names.buf) ? json_string(joined) : NULL;
 }
 
+/* NULL: out of memory. */
+static json_t *encode_request(struct blx__program_fetch *fetch, const char *verb, const char *url)
+{
+	json_t *source = url != NULL ? blx__json_loads(url, 0) : json_object();
+	json_t *body =
+		json_pack("{s:s, s:s, s:o, s:b}", "verb", verb, "sha256", fetch->item->digest,
+			"names", encode_names(fetch), "unpack", fetch->item->wish.unpacks);
+
+	fetch->unpacks = fetch->item->wish.unpacks;
+	if (json_object_update(body, source) != 0) {
+		json_decref(body);
+		body = NULL;
+	}
+	json_decref(source);
+	return body;
+}
+
 /* url NULL: the helper takes the bytes from the member. */
 static void ask_helper(struct blx__program_fetch *fetch, const char *url)
 {
@@ -372,8 +408,7 @@ static void ask_helper(struct blx__program_fetch *fetch, const char *url)
 		.sent = on_sent,
 		.done = on_helper_done,
 		.data = fetch};
-	json_t *body = json_pack("{s:s, s:s, s:o, s:s*}", "verb", request.verb, "sha256",
-		fetch->item->digest, "names", encode_names(fetch), "url", url);
+	json_t *body = encode_request(fetch, request.verb, url);
 	blx_error why = BLX_ERROR_INIT;
 
 	hang_up(fetch);

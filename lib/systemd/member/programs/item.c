@@ -87,8 +87,8 @@ void blx__program_drop(struct blx__program_item *item)
 
 bool blx__program_is_present(const struct blx__program_item *item)
 {
-	return item->is_whole &&
-	       (item->is_unpacked || blx__strings_has_all(&item->names, &item->wish.names));
+	return item->is_whole && !(item->is_packed && item->wish.unpacks) &&
+	       (item->is_nameless || blx__strings_has_all(&item->names, &item->wish.names));
 }
 
 /* ---- the store --------------------------------------------------------------------- */

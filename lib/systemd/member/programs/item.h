@@ -30,9 +30,10 @@ struct blx__program_wish {
 	bool is_wanted;
 	bool is_fetched;
 	uint64_t size;
-	struct blx__strings urls;
+	struct blx__strings urls; /* each as the fields of a request to download, in JSON */
 	struct blx__strings nodes;
-	struct blx__strings names; /* that the URLs give to a package that is no archive */
+	struct blx__strings names; /* that the URLs give to a package that is no tar archive */
+	bool unpacks;              /* a definition needs the entries of a zip archive */
 };
 
 struct blx__program_item {
@@ -44,8 +45,9 @@ struct blx__program_item {
 	/* The disk. */
 	bool has_bytes; /* there may be something to remove */
 	bool is_whole;
-	bool is_unpacked;
-	struct blx__strings names; /* that it has, unless it is unpacked */
+	bool is_nameless;          /* it is a tar archive, which has no form but its entries */
+	bool is_packed;            /* it may be a zip archive without its entries */
+	struct blx__strings names; /* that it has */
 	uint64_t seen;             /* number of the last scan that cannot know better */
 	uint64_t remove_due_ms;
 

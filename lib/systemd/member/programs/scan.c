@@ -22,7 +22,7 @@ static void set_names(struct blx__program_item *item, const char *names)
 	char name[BLX__PACKAGE_NAME_SIZE];
 	size_t len;
 
-	item->is_unpacked = names == NULL;
+	item->is_nameless = names == NULL;
 	blx__buf_reset(&item->names.buf);
 	for (const char *at = names; at != NULL && *at != '\0'; at += len + (at[len] == '/')) {
 		len = strcspn(at, "/");
@@ -45,6 +45,9 @@ static bool take_entry(struct blx__host_programs *programs, const json_t *entry)
 	if (item->seen <= programs->scans) {
 		item->seen = programs->scans;
 		item->has_bytes = true;
+		/* An archive that the helper has refused to unpack is not tried at each scan. */
+		item->is_packed = json_is_true(json_object_get(entry, "packed")) &&
+				  (item->is_packed || !item->is_whole);
 		item->is_whole = json_is_true(json_object_get(entry, "whole"));
 		set_names(item, json_string_value(json_object_get(entry, "names")));
 		if (item->is_whole) {

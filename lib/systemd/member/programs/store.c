@@ -2,10 +2,14 @@
 #include "systemd/member/programs/store.h"
 
 #include "core/base/package.h"
+#include "store/kv/json.h"
 #include "store/request/channel.h"
 #include "systemd/member/programs/fetch.h"
 #include "systemd/member/programs/item.h"
 #include "systemd/member/programs/scan.h"
+
+/* A request to the helper has space for it, even if JSON escapes each byte. */
+#define TOKEN_RECORD_MAX 6144
 
 static struct blx__host_programs *programs_of(struct blx__program_store *store)
 {
@@ -107,11 +111,34 @@ void blx__host_programs_tick(struct blx__host_programs *programs, uint64_t uploa
 
 /* ---- the table --------------------------------------------------------------------- */
 
+/* The helper says what is wrong with a record that is left out. False: out of memory. */
+static bool add_url(struct blx__program_wish *wish, const struct blx__program_want *want)
+{
+	bool has_token = want->secret != NULL && want->secret[0] != '\0';
+	json_t *fields = json_pack("{s:s, s:s*, s:s*, s:o*}", "url", want->url, "secret",
+		has_token ? want->secret : NULL, "unit", has_token ? want->unit : NULL, "record",
+		want->secret_record != NULL && want->secret_record_len <= TOKEN_RECORD_MAX
+			? json_stringn(want->secret_record, want->secret_record_len)
+			: NULL);
+	BLX__CLEANUP_FREE char *text = blx__json_text(fields, JSON_COMPACT);
+	char decoded[BLX__PACKAGE_NAME_SIZE];
+	char name[BLX__PACKAGE_NAME_SIZE];
+
+	json_decref(fields);
+	blx__strings_add(&wish->urls, text != NULL ? text : "");
+	blx__package_name_of_url(want->url, name);
+	blx__strings_add(&wish->names, name);
+	if (blx__package_name_decode(name, decoded)) {
+		blx__strings_add(&wish->names, decoded);
+	}
+	wish->unpacks = wish->unpacks || blx__package_url_names_archive(want->url);
+	return text != NULL;
+}
+
 /* Adds a want to the next wish of its item. */
 static bool add_want(struct blx__host_programs *programs, const struct blx__program_want *want)
 {
 	struct blx__program_item *item = blx__program_add(programs, want->digest);
-	char name[BLX__PACKAGE_NAME_SIZE];
 	struct blx__program_wish *wish;
 
 	if (item == NULL) {
@@ -121,10 +148,10 @@ static bool add_want(struct blx__host_programs *programs, const struct blx__prog
 	wish->is_wanted = true;
 	wish->is_fetched = wish->is_fetched || !want->is_only_kept;
 	wish->size = wish->size != 0 ? wish->size : want->size;
-	if (want->url != NULL && !want->is_only_kept) {
-		blx__package_name_of_url(want->url, name);
-		blx__strings_add(&wish->urls, want->url);
-		blx__strings_add(&wish->names, name);
+	wish->unpacks = wish->unpacks || want->is_archive;
+	if (want->url != NULL && want->url[0] != '\0' && !want->is_only_kept &&
+		!add_url(wish, want)) {
+		return false;
 	}
 	for (size_t i = 0; i < want->nodes_count; i++) {
 		blx__strings_add(&wish->nodes, want->nodes[i]);

@@ -178,6 +178,9 @@ void blx__obstacles_of_inputs(struct inquiry *inquiry, struct subject *subject)
 {
 	size_t size = 0;
 
+	if (inquiry->service->program.secret[0] != '\0') {
+		(void)judge_secret(inquiry, subject, inquiry->service->program.secret);
+	}
 	BLX__DICT_FOREACH (name, inquiry->service->secrets) {
 		size += judge_secret(inquiry, subject, blx__dict_value(name));
 	}

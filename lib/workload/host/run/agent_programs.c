@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "store/kv/path.h"
 #include "store/record/cluster/settings.h"
+#include "store/record/input/inputs.h"
 #include "store/record/service/program.h"
 #include "workload/host/run/program_needs.h"
 #include "workload/host/run/program_store.h"
@@ -51,6 +52,7 @@ struct blx__agent_programs {
 	bool is_sent;          /* the store has the list */
 	bool is_whole;         /* as it was told */
 	bool is_due;           /* a state may have changed */
+	uint64_t tokens_stamp; /* of the secrets that the store was given */
 	uint64_t reports_hash; /* of /:units, when the holders were searched; 0: search again */
 };
 
@@ -102,10 +104,14 @@ static const struct program *program_find(
 static bool has_sources(
 	const struct program *program, const struct blx__program_need *sources, size_t count)
 {
-	bool is_same = program->need.level == sources->level && program->sources_count == count;
+	bool is_same = program->need.level == sources->level && program->sources_count == count &&
+		       program->need.is_archive == sources->is_archive;
 
 	for (size_t i = 0; is_same && i < count; i++) {
-		is_same = strcmp(program->sources[i].program.url, sources[i].program.url) == 0;
+		is_same = strcmp(program->sources[i].program.url, sources[i].program.url) == 0 &&
+			  strcmp(program->sources[i].program.secret, sources[i].program.secret) ==
+				  0 &&
+			  strcmp(program->sources[i].unit, sources[i].unit) == 0;
 	}
 	return is_same;
 }
@@ -151,7 +157,46 @@ static void list_renew(struct blx__agent_programs *wanted)
 	wanted->count = count;
 }
 
-static void list_send(struct blx__agent *agent, bool is_whole)
+/* NULL: the source has no secret, or the store lacks it. In an earlier cluster version nobody
+ * has checked the right at the secret. */
+static const struct blx__item *token_of(
+	const struct blx__program_need *source, const struct blx__tree *tree)
+{
+	return source->program.secret[0] != '\0' && blx__setting_of(tree, BLX__SETTING_VERSION) >=
+							    BLX__FORMAT_PROGRAM_TOKENS
+		       ? blx__source_item(tree, BLX__INPUT_SECRET, source->program.secret)
+		       : NULL;
+}
+
+/* A download takes the newest token, also for an earlier version. */
+static void tokens_follow(struct blx__agent_programs *wanted, const struct blx__tree *tree)
+{
+	uint64_t stamp = 0;
+
+	for (size_t i = 0; i < wanted->sources_count; i++) {
+		const struct blx__item *token = token_of(&wanted->sources[i], tree);
+
+		stamp += token != NULL ? token->mod_revision : 0;
+	}
+	wanted->is_sent = wanted->is_sent && stamp == wanted->tokens_stamp;
+	wanted->tokens_stamp = stamp;
+}
+
+static struct blx__program_want want_of(
+	const struct blx__program_need *source, const struct blx__tree *tree)
+{
+	const struct blx__item *token = token_of(source, tree);
+
+	return (struct blx__program_want){.digest = source->program.sha256,
+		.url = source->program.url,
+		.secret = source->program.secret,
+		.secret_record = token != NULL ? blx__item_value(token) : NULL,
+		.secret_record_len = token != NULL ? token->value_len : 0,
+		.unit = source->unit,
+		.is_archive = source->is_archive};
+}
+
+static void list_send(struct blx__agent *agent, const struct blx__tree *tree, bool is_whole)
 {
 	struct blx__agent_programs *wanted = agent->wanted;
 	BLX__CLEANUP_FREE struct blx__program_want *wants =
@@ -174,12 +219,12 @@ static void list_send(struct blx__agent *agent, bool is_whole)
 				nodes[i * HOLDERS_MAX + k] = program->holders[k];
 			}
 			for (size_t k = 0; k < program->sources_count; k++) {
-				wants[count++] = (struct blx__program_want){
-					.digest = program->need.program.sha256,
-					.url = program->sources[k].program.url,
-					.nodes = &nodes[i * HOLDERS_MAX],
-					.nodes_count = program->holders_count,
-					.is_only_kept = level == BLX__NEED_KEPT};
+				struct blx__program_want *want = &wants[count++];
+
+				*want = want_of(&program->sources[k], tree);
+				want->nodes = &nodes[i * HOLDERS_MAX];
+				want->nodes_count = program->holders_count;
+				want->is_only_kept = level == BLX__NEED_KEPT;
 			}
 		}
 	}
@@ -334,11 +379,12 @@ void blx__agent_programs_poll(struct blx__agent *agent, const struct blx__tree *
 		list_renew(wanted);
 	}
 	holders_follow(wanted, tree);
+	tokens_follow(wanted, tree);
 	is_whole = is_whole && !wanted->needs.has_changed;
 	if (agent->programs != NULL && (!wanted->is_sent || is_whole != wanted->is_whole)) {
 		agent->programs->changed = on_changed;
 		agent->programs->data = agent;
-		list_send(agent, is_whole);
+		list_send(agent, tree, is_whole);
 	}
 	states_read(agent);
 }

@@ -11,6 +11,7 @@
 #include "store/record/deployment/deployment.h"
 #include "store/record/service/host_id.h"
 #include "store/record/service/definition.h"
+#include "store/record/service/preflight.h"
 #include "store/record/service/program.h"
 
 #include <stdio.h>
@@ -145,6 +146,13 @@ static void draft_add(
 
 		memcpy(&need->program, &draft->service.program, sizeof need->program);
 		need->level = may_get(needs, &draft->service) ? level : BLX__NEED_KEPT;
+		need->is_archive = need->level != BLX__NEED_KEPT && need->program.url[0] == '\0';
+		if (need->program.secret[0] != '\0') {
+			struct blx__preflight_run run;
+
+			blx__preflight_run_of(draft->name, &draft->service, &run);
+			memcpy(need->unit, run.unit, strnlen(run.unit, sizeof need->unit - 1));
+		}
 		if (level == BLX__NEED_CURRENT) {
 			(void)snprintf(need->service, sizeof need->service, "%.63s",
 				blx__service_is_copy(&draft->service) ? draft->service.copy_of
@@ -397,6 +405,8 @@ static int need_compare(const void *a, const void *b)
 
 	order = order != 0 ? order : (int)left->level - (int)right->level;
 	order = order != 0 ? order : strcmp(right->program.url, left->program.url);
+	order = order != 0 ? order : strcmp(right->program.secret, left->program.secret);
+	order = order != 0 ? order : strcmp(left->unit, right->unit);
 	return order != 0 ? order : strcmp(left->service, right->service);
 }
 
@@ -406,15 +416,18 @@ static void need_merge(struct blx__program_need *into, const struct blx__program
 		memcpy(into->service, need->service, sizeof into->service);
 	}
 	if (into->program.url[0] == '\0') {
-		memcpy(into->program.url, need->program.url, sizeof into->program.url);
+		into->program = need->program;
+		memcpy(into->unit, need->unit, sizeof into->unit);
 	}
+	into->is_archive = into->is_archive || need->is_archive;
 }
 
 /* first is the entry of the need's program, and the list ends before end. */
 static bool adds_url(const struct blx__program_need *first, const struct blx__program_need *end,
 	const struct blx__program_need *need)
 {
-	while (end > first && strcmp(end[-1].program.url, need->program.url) != 0) {
+	while (end > first && (strcmp(end[-1].program.url, need->program.url) != 0 ||
+				      strcmp(end[-1].program.secret, need->program.secret) != 0)) {
 		end--;
 	}
 	return end == first && need->level != BLX__NEED_KEPT && need->program.url[0] != '\0';

@@ -9,6 +9,8 @@
 #include "store/kv/mark.h"
 #include "store/record/table/structs.h"
 
+#include <blixard/unit.h>
+
 /* From the most urgent on. */
 enum blx__need_level {
 	BLX__NEED_CURRENT, /* this host may get a service that starts with it */
@@ -21,6 +23,9 @@ struct blx__program_need {
 	enum blx__need_level level;
 	/* A service or deployment that starts with it, on whichever host. Empty: none does. */
 	char service[BLX_NAME_SIZE];
+	char unit[BLX_UNIT_NAME_SIZE]; /* of a definition whose program has a secret; otherwise
+					  empty */
+	bool is_archive;               /* it is fetched for a definition without a URL */
 };
 
 struct blx__program_needs {
@@ -48,7 +53,7 @@ int blx__program_needs_follow(
 	struct blx__program_needs *needs, const struct blx__tree *tree, bool is_anew);
 
 /* Lists the programs, sorted by their SHA-256. The first entry of a program sums up all its needs.
- * One more follows for each other URL to fetch it from. Free *ret_list with blx__free().
+ * One more follows for each other URL or secret to fetch it from. Free *ret_list with blx__free().
  * BLX_ENOMEM. */
 int blx__program_needs_list(
 	struct blx__program_needs *needs, struct blx__program_need **ret_list, size_t *ret_count);

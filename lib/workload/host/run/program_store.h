@@ -24,6 +24,13 @@ struct blx__program_want {
 	const char *digest;
 	uint64_t size;   /* of the package; 0: unknown */
 	const char *url; /* NULL or empty: none. It is tried after the nodes */
+	/* Of the URL's token; NULL or empty: it has none. The record is as stored, or NULL if there
+	 * is none. The host's list must allow the token to the unit. */
+	const char *secret;
+	const void *secret_record;
+	size_t secret_record_len;
+	const char *unit;
+	bool is_archive; /* a definition without a URL names it, and so needs its entries */
 	/* The nodes that are known to have it. After the URL, the store asks all other members. */
 	const char *const *nodes;
 	size_t nodes_count;
@@ -48,9 +55,9 @@ struct blx__program_state {
 
 struct blx__program_store_ops {
 	/* Replaces the set of wanted programs, and copies it. Earlier ones are fetched first, and a
-	 * digest may occur twice. A new URL or node ends the pause after a failure. is_whole: no
-	 * other program is needed, and the store removes those after a grace period. BLX_ENOMEM:
-	 * the earlier set stays. */
+	 * digest may occur twice. A new URL, token or node ends the pause after a failure.
+	 * is_whole: no other program is needed, and the store removes those after a grace period.
+	 * BLX_ENOMEM: the earlier set stays. */
 	int (*want)(struct blx__program_store *store, const struct blx__program_want *wants,
 		size_t count, bool is_whole);
 	void (*state)(struct blx__program_store *store, const char *digest,

@@ -128,6 +128,26 @@ Test(access_effects, an_input_takes_the_rights_to_its_service, .init = begin, .f
 	assert_refused(one(BLX__TXN_PUT, "/:files/app/init", "id"), "/:services/zoo");
 }
 
+#define DOWNLOAD(host)                                                                             \
+	SERVICE ",\"command\":[\"./a\"],\"program\":{\"url\":\"https://" host                      \
+		"/a\",\"secret\":\"git\",\"sha256\":\""                                            \
+		"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa\"}}"
+
+Test(access_effects, the_token_of_a_download_takes_the_rights_of_a_secret, .init = begin,
+	.fini = end)
+{
+	allow("/:acl/a", "/:services/web", "\"svc\"");
+	cr_assert_eq(
+		one(BLX__TXN_PUT, "/:services/web", DOWNLOAD("old")), 0, "as in 0.4: %s", e.why);
+	store("/:config/version", "7");
+	assert_refused(one(BLX__TXN_PUT, "/:services/web", DOWNLOAD("git")), "/:secrets/git");
+	store("/:services/web", DOWNLOAD("git"));
+	assert_refused(one(BLX__TXN_PUT, "/:services/web", DOWNLOAD("other")), "/:secrets/git");
+	assert_refused(one(BLX__TXN_DELETE, "/:secrets/git", NULL), "/:services/web");
+	allow("/:acl/b", "/:secrets/git", "\"svc\"");
+	cr_assert_eq(one(BLX__TXN_PUT, "/:services/web", DOWNLOAD("other")), 0, "%s", e.why);
+}
+
 Test(access_effects, an_unused_file_takes_only_write, .init = begin, .fini = end)
 {
 	store("/:services/web", SERVICE "," INPUTS ",\"env\":{\"files\":\"/:files/env\"}}");

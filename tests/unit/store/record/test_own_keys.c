@@ -10,7 +10,7 @@
 	"{\"copies\":1,\"wanted\":\"Running\",\"versions\":[{\"version\":1,\"template\":" old      \
 	"},{\"version\":2,\"template\":" new "}]}"
 
-/* Returns the key that bars version 6, or "". */
+/* Returns the key that bars version 6 or the next one, or "". */
 static const char *obstacle(const char *path, const char *value, uint32_t version)
 {
 	static struct blx__own_key key;
@@ -22,7 +22,7 @@ static const char *obstacle(const char *path, const char *value, uint32_t versio
 	(void)tree_write(&tree, path, value, 2);
 	limit = blx__own_keys_limit(tree, version, &key);
 	blx__tree_unref(tree);
-	cr_assert_eq(limit, key.name != NULL ? 5 : UINT32_MAX, "%s", value);
+	cr_assert_eq(limit, key.name == NULL ? UINT32_MAX : version < 6 ? 5 : version, "%s", value);
 	cr_assert(key.name == NULL || strcmp(key.path, path) == 0);
 	return key.name != NULL ? key.name : "";
 }
@@ -48,6 +48,15 @@ Test(own_keys, a_key_that_would_become_a_field_bars_the_version)
 	}
 }
 
+#define TOKEN "{\"program\":{\"secret\":\"of/another/team\"}}"
+
+Test(own_keys, the_secret_of_a_program_bars_the_version_that_would_send_it)
+{
+	cr_assert_str_eq(obstacle("/:services/b", TOKEN, 6), "program");
+	cr_assert_str_eq(obstacle("/:deployments/b", DEPLOYMENT(TOKEN, "{}"), 6), "program");
+	cr_assert_str_eq(obstacle("/:services/b", TOKEN, 7), "");
+}
+
 static int change(const char *path, const char *stored, const char *value)
 {
 	struct blx__key key = key_at(path);
@@ -68,5 +77,6 @@ Test(own_keys, a_write_may_keep_such_a_key_but_not_add_or_change_one)
 	cr_assert_eq(change(web, ann, "{\"user\":\"ann\",\"reload\":true}"), BLX_EVERSION);
 	cr_assert_eq(change(web, "{}", "{\"started_program\":\"a\"}"), BLX_EVERSION);
 	cr_assert_eq(change("/:deployments/app", app, app), 0);
+	cr_assert_eq(change(web, "{}", TOKEN), BLX_EVERSION);
 	cr_assert_eq(change("/:deployments/app", DEPLOYMENT("{}", "{}"), app), BLX_EVERSION);
 }

@@ -55,6 +55,9 @@ static struct stored {
 static const char *download_code;
 static const char *receive_code; /* NULL: it takes the bytes */
 static const char *remove_code;
+static unsigned retry_after;
+static bool was_unpack_asked;
+static char token_record[32]; /* of the last request that had one */
 
 struct talk {
 	struct blx__buf in;
@@ -79,8 +82,9 @@ __attribute__((format(printf, 3, 4))) static void say(
 
 static void answer(struct blx__stream *stream, struct talk *talk, const char *code, size_t size)
 {
-	say(stream, talk, "{\"code\":\"BLX_%s\",\"message\":\"%s\",\"size\":%zu}\n", code, code,
-		size);
+	say(stream, talk,
+		"{\"code\":\"BLX_%s\",\"message\":\"%s\",\"size\":%zu,\"retry_after\":%u}\n", code,
+		code, size, retry_after);
 }
 
 static void list(struct blx__stream *stream, struct talk *talk)
@@ -107,6 +111,11 @@ static void serve(struct blx__stream *stream, struct talk *talk, const json_t *r
 	struct stored *stored = &disk[digest != NULL && digest[0] == 'b'];
 
 	note("%s%.1s ", verb, digest == NULL ? "" : digest[0] == 'a' ? "A" : "B");
+	was_unpack_asked = was_unpack_asked || json_is_true(json_object_get(request, "unpack"));
+	if (json_object_get(request, "record") != NULL) {
+		(void)snprintf(token_record, sizeof token_record, "%s",
+			json_string_value(json_object_get(request, "record")));
+	}
 	if (names != NULL) {
 		(void)snprintf(stored->names, sizeof stored->names, "%s", names);
 	}
@@ -323,6 +332,8 @@ static void begin(void)
 	memset(peers, 0, sizeof peers);
 	events[0] = '\0';
 	uploads = 0;
+	retry_after = 0;
+	was_unpack_asked = false;
 	changes = 0;
 	open_channels = 0;
 	download_code = remove_code = "OK";
@@ -537,6 +548,41 @@ Test(programs, a_file_gets_the_name_that_a_new_url_gives_it, .init = begin, .fin
 }
 
 /* ---- removing -------------------------------------------------------------------------- */
+
+Test(programs, a_file_is_unpacked_when_a_new_url_names_an_archive, .init = begin, .fini = end)
+{
+	only_connected(1, 0);
+	want(NULL, "http://x/app%2B1");
+	pass(500);
+	cr_assert_str_eq(disk[0].names, "app%2B1/app+1");
+	cr_assert(!was_unpack_asked && state().phase == BLX__PROGRAM_PRESENT);
+
+	want(NULL, "http://x/app%2B1?file=App.ZIP&v=1");
+	cr_assert_eq(state().phase, BLX__PROGRAM_ABSENT);
+	pass(500);
+	cr_assert(was_unpack_asked && state().phase == BLX__PROGRAM_PRESENT);
+}
+
+Test(programs, a_server_is_not_asked_before_its_time_but_at_once_with_a_new_token, .init = begin,
+	.fini = end)
+{
+	struct blx__program_want one = {A, .url = "http://x/a.tar", .secret = "git",
+		.secret_record = "old", .secret_record_len = 3, .unit = "a.service"};
+
+	only_connected(1, 0);
+	download_code = "EFAILED";
+	retry_after = 120;
+	cr_assert_eq(programs.store.ops->want(&programs.store, &one, 1, true), 0);
+	pass(119000);
+	cr_assert_eq(count("download"), 1);
+	pass(2000);
+	cr_assert_eq(count("download"), 1);
+
+	one.secret_record = "new";
+	cr_assert_eq(programs.store.ops->want(&programs.store, &one, 1, true), 0);
+	pass(500);
+	cr_assert_str_eq(token_record, "new");
+}
 
 Test(programs, what_is_not_wanted_is_removed_after_the_grace_period, .init = begin, .fini = end)
 {

@@ -69,7 +69,7 @@ Test(presence, a_script_needs_its_interpreter)
 		enum blx__presence presence;
 	} cases[] = {{"#!/bin/sh\n", BLX__PRESENT}, {"#! /bin/sh -e\n", BLX__PRESENT},
 		{"#!/bin/sh", BLX__PRESENT}, {"#!/no/such/sh\n", BLX__NO_INTERPRETER},
-		{"#!/bin/sh\r\n", BLX__NO_INTERPRETER}, {"#!/bin\n", BLX__NO_INTERPRETER},
+		{"#!/bin/sh\r\n", BLX__DOS_INTERPRETER}, {"#!/bin\n", BLX__NO_INTERPRETER},
 		{"#!sh\n", BLX__PRESENCE_UNKNOWN}, {"#", BLX__PRESENT}, {"", BLX__NOT_EXECUTABLE}};
 
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {

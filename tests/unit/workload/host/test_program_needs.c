@@ -67,6 +67,20 @@ Test(program_needs, each_url_of_a_program_is_listed_once, .init = begin, .fini =
 	expect_urls("");
 }
 
+Test(program_needs, a_definition_without_a_url_needs_the_entries_beside_a_name, .init = begin,
+	.fini = end)
+{
+	for (int count = 1; count <= 2; count++) {
+		struct blx__program_need *list;
+		size_t listed;
+
+		take(count == 1 ? "jar" : "zip", count == 1 ? "http://x/app.jar" : "", "");
+		cr_assert_eq(blx__program_needs_list(&needs, &list, &listed), 0);
+		cr_assert(listed == 1 && list[0].is_archive == (count == 2));
+		blx__free(list);
+	}
+}
+
 Test(program_needs, further_copies_and_their_starts_change_nothing, .init = begin, .fini = end)
 {
 	static const char copy[] = ",\"copy_of\":\"app\",\"copy_digest\":1";
