@@ -60,7 +60,7 @@ ops_sources += files('apply/apply.c', 'apply/definition.c', 'apply/desired.c', '
   'apply/syntax_format.c', 'apply/names.c', 'apply/syntax_json.c')
 ops_sources += files('apply/release_writes.c', 'apply/releases.c', 'apply/releases_list.c', 'apply/rollback.c',
   'apply/release_failed.c', 'apply/run_release.c')
-ops_sources += files('apply/program_check.c')
+ops_sources += files('apply/program_check.c', 'apply/slips_variables.c')
 ops_sources += files('apply/file_entry.c', 'apply/run_templates.c')
 ops_sources += files('apply/effects.c', 'apply/files.c', 'apply/nodes.c', 'apply/on.c', 'apply/plan_files.c', 'apply/readiness.c',
   'apply/readiness_job.c', 'apply/readiness_rollout.c', 'apply/reloads.c',

@@ -13,6 +13,7 @@ import subprocess
 import tarfile
 import tempfile
 import unittest
+import zipfile
 
 import jsonschema
 import yaml
@@ -320,6 +321,7 @@ class Programs(Applying):
             for path, mode in modes.items():
                 entry = tarfile.TarInfo("./" + path.replace("_", "/"))
                 entry.mode, entry.type = mode or 0o777, tarfile.REGTYPE if mode else tarfile.SYMTYPE
+                entry.linkname = "" if mode else "bin"
                 archive.addfile(entry)
         return self.site / name
 
@@ -336,6 +338,52 @@ class Programs(Applying):
             with self.subTest(command):
                 site = self.service({"path": str(source)}, command)
                 self.assertIn(cause, self.apply(site, "--check", code=2 if cause else 0).err)
+
+    def test_what_cannot_run_is_named_with_its_remedy(self):
+        packed = self.archive("npm.tgz", package_serve=0o755, **{"package_app.js": 0o644})
+        with zipfile.ZipFile(self.site / "App.ZIP", "w") as archive:
+            archive.writestr("serve", "x")
+        self.write("dist/serve", "#!/usr/bin/env sh\r\n").chmod(0o755)
+        with zipfile.ZipFile(self.site / "dos.zip", "w") as archive:
+            archive.write(self.site / "dist/serve", "serve")
+        for source, command, remedy in [
+                (packed, ["./serve"], "write ./package/serve"), (packed, ["/bin/node", "app.js"], "write package/app.js"),
+                ("App.ZIP", ["./serve"], "end in .zip"), ("App.ZIP", ["/bin/sh", "serve"], "end in .zip"),
+                (self.write("serve.gz", packed.read_bytes()), ["./serve.gz"], "decompress"),
+                (self.write("lfs.tgz", "version https://git-lfs.github.com/spec/v1\n"), ["./serve"], "git lfs pull"),
+                ("dos.zip", ["./serve"], "CRLF"), ("dist", ["./serve"], "CRLF"), ("dist/serve", ["./serve"], "CRLF"),
+                ("App.ZIP", ["/usr/bin/python3", "App.ZIP"], "")]:
+            with self.subTest(source=source, command=command):
+                site = {"services": {"app": {"program": str(self.site / source), "command": command}}}
+                self.assertIn(remedy, self.apply(site, "--check", "--strict", code=2 if remedy else 0).err)
+
+    def test_a_checksum_is_taken_as_tools_print_it(self):
+        single, archive = self.write("serve", "#!/bin/sh\n"), self.archive("app.tar", serve=0o755)
+        for path in single, archive:
+            digest = hashlib.sha256(path.read_bytes()).digest()
+            stored = self.result(self.service(str(path)), "--dry-run")["programs"][0]["sha256"]
+            for text in (digest.hex(), digest.hex().upper(), f"sha256:{digest.hex()}\n", digest.hex(" "),
+                         f"{digest.hex()}  dist/app (1).tar", f"SHA2-256(app.tar)= {digest.hex()}",
+                         "sha256-" + base64.b64encode(digest).decode()):
+                for program, expected in ({"path": str(path)}, stored), ({"url": "http://a.invalid/b"}, digest.hex()):
+                    with self.subTest(text=text, program=program):
+                        site = self.service(program | {"sha256": text})
+                        SCHEMA.validate(site)
+                        self.assertEqual(self.result(site, "--dry-run")["programs"][0]["sha256"], expected)
+            self.apply(self.service({"path": str(path), "sha256": stored}), "--check")
+            self.assertIn(digest.hex(), self.apply(self.service({"path": str(path), "sha256": self.SUM}),
+                                                   "--check", code=2).err)
+
+    def test_a_token_belongs_in_a_secret(self):
+        def warnings(query, **more):
+            site = self.service({"url": "https://a.invalid/app.tgz?" + query, "sha256": self.SUM, **more})
+            return self.apply(json.dumps(site).replace('"services"', "services"), "--check").err
+
+        said = warnings("ref=main&private_token=hunter2")
+        self.assertIn("sees the value of private_token", said)
+        self.assertNotIn("hunter2", said)
+        self.assertIn('add "secret: NAME"', warnings("private_token=${BLIXARD_TOKEN}"))
+        self.assertNotIn("warning:", warnings("private_token=${BLIXARD_TOKEN}", secret="git"))
 
     def test_a_url_is_stored_and_dumped(self):
         program = {"url": "https://example.invalid/app.tar.gz", "sha256": self.SUM}
@@ -393,9 +441,12 @@ class Programs(Applying):
                 (self.service({"url": "https://example.invalid/a"}), "needs the sha256"),
                 (self.service(known | {"url": "ftp://example.invalid/a"}), "http://"),
                 (self.service(known | {"url": "https://me:pw@example.invalid/a"}), "password"),
-                (self.service({"sha256": "AB" * 32}), "lower case"),
+                (self.service({"sha256": "AB" * 20}), "like a SHA-1"),
+                (self.service({"sha256": f"{self.SUM}  a\n{self.SUM}  b"}), "several lines"),
+                (self.service(known | {"secret": "git"}), "needs a url"),
+                (self.service("https://example.invalid/missing.tgz"), "a URL is no path"),
                 (self.service({"path": path + ".missing"}), "serve.missing"),
-                (self.service(known | {"path": path}), "and not " + self.SUM),
+                (self.service(known | {"path": path}), 'and not "' + self.SUM),
                 (self.service({"path": path, "url": "https://example.invalid/a"}), "may only have"),
                 (self.service(known, "serve"), "./bin/serve"),
                 (self.service(known, "../serve"), "./bin/serve"),
@@ -403,7 +454,7 @@ class Programs(Applying):
                 (self.service(None), "absolute path"),
                 ({"services": {"app": {"program": known}}}, "needs a command")]:
             with self.subTest(cause):
-                self.assertIn(cause, self.apply(site, "--check", code=4 if "missing" in cause else 2).err)
+                self.assertIn(cause, self.apply(site, "--check", code=4 if "missing" in str(site) else 2).err)
 
 
 class Team(Applying):

@@ -9,6 +9,8 @@ from member import WithMember
 WEB = "services:\n  web:\n    "
 ITEMS = WEB + "command:\n    - /bin/web\n    - "
 SHELL = WEB + "command:\n    - /bin/sh\n    - -ec\n    - "
+AUTO = WEB + "ports: {http: auto}\n    "
+RELOADS = AUTO + "files: {a: /:files/a}\n    reload: true\n    "
 JOB = "jobs:\n  purge:\n    command: [/opt/purge]\n    "
 
 # Each is the file, the line of its only warning, and a part of that.
@@ -44,6 +46,17 @@ WORDS = (
     (WEB + "command: [/bin/web]\n    user: web\n    group: ssl-cert", 5, 'write "groups: [ssl-cert]"'),
     (WEB + "command: [/bin/web]\n    user: web\n    ports: {http: 80}", 5, 'add "privileged_ports: true"'),
     (WEB + "env: {PORT: '${BLIXARD_PORT_HTTP}'}", 3, "because no port is auto"),
+    (ITEMS + "'${BLIXARD_FILES}/conf'", 5, "because no secret or file has an owner"),
+    (SHELL + "exec web --port $BLIXARD_PORT_HTTP", 6, "because no port is auto"),
+    (AUTO + 'command: [/bin/web, "-l 0:${BLIXARD_PORT}"]', 4, "the variables are"),
+    (AUTO + "command: [/bin/web, '${blixard_port_http}']", 4, "the variables are"),
+    (AUTO + "command: [/bin/web, --port=$BLIXARD_PORT_HTTP]", 4, "write it as ${NAME}"),
+    (AUTO + "check: {command: [/bin/sh, -c, 'nc -z ::1 $BLIXARD_PORT_HTTP']}", 4, "write it as ${NAME}"),
+    (AUTO + 'check: {http: "/up?port=${BLIXARD_PORT_HTTP}"}', 4, "check: http: nothing replaces ${BLIXARD_PORT_HTTP} here"),
+    (RELOADS + 'reload_test: [/bin/test, "${BLIXARD_PORT_WWW}"]', 6, "names none of the ports"),
+    (RELOADS + 'command: ["/${BLIXARD_FILES}/run"]', 6, "${BLIXARD_FILES} here"),
+    (AUTO + 'command: [/bin/web, "{{port http}}"]', 4, "looks like a template"),
+    (JOB + 'env: {A: "${BLIXARD_ARGS}"}', 4, "only the command of a job"),
     (WEB + 'ports: {http: auto}\n    env: {P: "${NOMAD_PORT_http}"}', 4,
      "nothing replaces ${NOMAD_PORT_http} by its value; the number of a port is ${BLIXARD_PORT_NAME}"),
     (WEB + "env: {PATH: \"$PATH:/opt\"}", 3, "nothing replaces $PATH by"),
@@ -70,6 +83,8 @@ NAMES = (
     (WEB + "after: [network-online.target]", 2, "that of a unit"),
     (WEB + "after: [postgress]\n  postgres: {copies: 1}", 2, "did you mean postgres?"))
 MEANT = (
+    RELOADS + 'reload_test: [/a, "${BLIXARD_PORT_HTTP}"]\n    check: {command: [/a, "${BLIXARD_FILES}/a"]}',
+    AUTO + "command: [/bin/sh, -c, 'exec web $BLIXARD_PORT_HTTP ${BLIXARD_PORT_OTHER:-1} $BLIXARD_NODE']",
     WEB + 'env: {"memory": 1G, MEMORY: 1G, http_proxy: a}\n    ports: {"check": 81, http: 80}',
     WEB + "memory: 1G\n    env: {memory: 1G}",
     WEB + "secrets: {env: {from: web/env, owner: web}}\n    files: {check: {from: /:files/check, mode: 0440}}",
@@ -128,6 +143,39 @@ class Slips(WithMember):
         self.assertIn('app has no port "htp"', ran.err)
         self.assertIn("service lb", self.blixard("apply", "-", code=2, stdin="files: {up: {content: '{{'}}").err)
         self.blixard("apply", "-", "--prune", stdin="{services: {}, files: {}}")
+
+    def test_a_slip_in_a_template_gets_one_warning(self):
+        def problems(text, source=None):
+            files = {"up": source or {"template": "/:files/up"}, "key": "/:files/key"}
+            return self.problems(json.dumps({
+                "services": {"lb": {"ports": {"http": 80, "peer": 81}, "files": files}, "bare": {},
+                             "app": {"ports": {"http": 8080}}},
+                "files": {"up": {"content": text}, "key": {"content": "k\n"}}}), "--check")
+
+        for text, advice, *source in (
+                ("listen ${BLIXARD_PORT_HTTP};", "nothing replaces ${BLIXARD_PORT_HTTP} in a template; write {{port"),
+                ("include $BLIXARD_FILES/key;", "nothing replaces $BLIXARD_FILES in a template"),
+                ("{{range app}}{{address}}:{{port http}}{{end}}", "own port, also in a range"),
+                ("{{range app}}{{endpoint}} check {{port http}}{{end}}", "own port, also in a range"),
+                ("{{range other}}{{address}}\n{{port http}}{{end}}", "own port, also in a range"),
+                ("{{range lb}}{{endpoint}}{{end}}", "lb has several ports"),
+                ("{{range bare}}{{address}}{{end}}", "bare has no ports"),
+                ("{{range app.http}}{{endpoint}}{{end}}", 'no service "app.http"'),
+                ("{{range .Endpoints}}{{endpoint}}{{end}}", 'no service ".Endpoints"'),
+                ("listen {port http};", "two braces on each side"),
+                ('key "{{value key}}";', "splits this line"),
+                ("{{range app}}{{endpoint}}{{end}}", "up is no template", "/:files/up"),
+                ("listen {{ port http }};", "up is no template", {"from": "/:files/up", "mode": "0444"})):
+            with self.subTest(text):
+                problem, = problems(text, *source)
+                self.assertEqual(problem["severity"], "warning")
+                self.assertIn(advice, problem["message"])
+        for text, *source in (['bind :{{"$"}}{BLIXARD_PORT_HTTP} ${HOME} {port}\n{{value key}}\n'],
+                              ["{{range lb}}{{port_name}}={{endpoint}}{{end}}{{range app.1}}{{end}}"],
+                              ["{{range lb http}}{{address}}:{{port peer}}{{end}}"],
+                              ["{{ range .Alerts }}{{ port }} {{ value }}{{ end }}", "/:files/up"]):
+            with self.subTest(text):
+                self.assertEqual(problems(text, *source), [])
 
     def test_what_is_meant_gets_none(self):
         for text in MEANT:

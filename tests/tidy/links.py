@@ -57,7 +57,7 @@ CIRCLES = {
     frozenset("ops/apply/plan ops/apply/plan_files".split()):
         "one plan: the step of a file goes with the steps of its users",
     frozenset("ops/apply/desired ops/apply/nodes ops/apply/slips ops/apply/slips_words "
-              "ops/apply/slips_fields ops/apply/stored".split()):
+              "ops/apply/slips_fields ops/apply/slips_variables ops/apply/stored".split()):
         "the reader of a file reads its nodes and warns of slips, and both use its table of sections; "
         "nodes are read from the store like the other sections",
     frozenset("cluster/wal/open cluster/wal/space cluster/wal/wal".split()):

@@ -4,13 +4,15 @@
 #include "core/base/assert.h"
 #include "core/base/endpoint_text.h"
 #include "core/base/error.h"
+#include "core/base/template_slips.h"
 
 #include <blixard/record.h>
 #include <inttypes.h>
 #include <string.h>
 
-#define BLANKS   " \t"
-#define TAG_SIZE 160
+#define BLANKS    " \t"
+#define TAG_SIZE  160
+#define SLIPS_MAX 20
 
 /* In the order of words. */
 enum kind {
@@ -44,7 +46,8 @@ struct tag {
 	const char *begin; /* where the text before it ends */
 	const char *next;  /* where the text after it begins */
 	char inside[TAG_SIZE];
-	const char *name; /* of a range, a value or a port; the text of a quote */
+	const char *name; /* of a range, a value or a port; the text of a quote, without a NUL */
+	size_t quote_len;
 	const char *port_name;
 };
 
@@ -164,26 +167,52 @@ static int range_resolve(
 
 /* ---- tags ----------------------------------------------------------------------- */
 
+/* Other programs have such tags too. */
+static int refuse_unknown(const struct filler *filler, const struct tag *tag, const char *word)
+{
+	blx_error why = BLX_ERROR_INIT;
+
+	(void)blx_reader_fail(filler->template->reader, line_of(filler->template, tag->begin),
+		"unknown tag", word, words_of(filler->template), &why);
+	return blx__error_set(filler->error, BLX_EINVAL, "%.400s%s", why.message,
+		why.message[strlen(why.message) - 1] == '?'
+			? ""
+			: "; to copy it, write it in quotes, as in {{\"{{ text }}\"}}");
+}
+
+/* A quote ends at the first quotation mark that }} follows in its line. False: this is none. */
+static bool quote_parse(struct tag *tag)
+{
+	const char *open = tag->begin + 2 + strspn(tag->begin + 2, BLANKS);
+	const char *close = open;
+
+	while (*open == '"' && *(close += 1 + strcspn(close + 1, "\"\n")) == '"') {
+		const char *end = close + 1 + strspn(close + 1, BLANKS);
+
+		if (strncmp(end, "}}", 2) == 0) {
+			tag->kind = QUOTE;
+			tag->name = open + 1;
+			tag->quote_len = (size_t)(close - tag->name);
+			tag->next = end + 2;
+			return true;
+		}
+	}
+	return false;
+}
+
 static int tag_parse(const struct filler *filler, struct tag *tag)
 {
 	const char *const *words = words_of(filler->template);
 	char *first = tag->inside + strspn(tag->inside, BLANKS);
-	char *quote = strrchr(first, '"');
 	char *rest = NULL;
 	size_t i = 0;
 
-	if (first[0] == '"' && quote > first && quote[1 + strspn(quote + 1, BLANKS)] == '\0') {
-		*quote = '\0';
-		tag->kind = QUOTE;
-		tag->name = first + 1;
-		return 0;
-	}
 	first = strtok_r(first, BLANKS, &rest);
 	while (first != NULL && words[i] != NULL && strcmp(words[i], first) != 0) {
 		i++;
 	}
 	if (first == NULL || words[i] == NULL) {
-		return refuse(filler, tag->begin, "unknown tag", first != NULL ? first : "");
+		return refuse_unknown(filler, tag, first != NULL ? first : "");
 	}
 	tag->kind = (enum kind)i;
 	tag->name = strtok_r(NULL, BLANKS, &rest);
@@ -236,8 +265,11 @@ static int tag_find(const struct filler *filler, const char *from, struct tag *t
 		return 0;
 	}
 	begin += strspn(begin, "{") - 2; /* a brace of the text may precede the tag */
-	end = strstr(begin, "}}");
 	*tag = (struct tag){.kind = EOT, .begin = begin};
+	if (quote_parse(tag)) {
+		return 0;
+	}
+	end = strstr(begin, "}}");
 	if (end == NULL || end - begin >= TAG_SIZE || memchr(begin, '\n', (size_t)(end - begin))) {
 		return refuse(filler, begin, "a tag lacks its }}; write {{\"{{\"}} for the text {{",
 			NULL);
@@ -269,7 +301,8 @@ static void tag_fill(const struct blx__template *template, const struct tag *tag
 		[QUOTE] = tag->name};
 
 	(void)snprintf(port, sizeof port, "%" PRIu32, one->port);
-	template->write(template->data, values[tag->kind], strlen(values[tag->kind]));
+	template->write(template->data, values[tag->kind],
+		tag->kind == QUOTE ? tag->quote_len : strlen(values[tag->kind]));
 }
 
 static int tag_insert(const struct filler *filler, const struct tag *tag, bool writes)
@@ -327,6 +360,22 @@ void blx__template_repeat(
 	range->count++;
 }
 
+/* Returns whether the block of a range has a tag of that kind. */
+static bool block_has(const struct filler *filler, const char *block, enum kind kind)
+{
+	struct tag tag = {.next = block};
+
+	while (tag_find(filler, tag.next, &tag) == 0 && tag.kind > END && tag.kind != EOT &&
+		tag.kind != kind) {
+	}
+	return tag.kind == kind;
+}
+
+bool blx__template_range_names_ports(const struct blx__template_range *range)
+{
+	return block_has(range->filler, range->block, PORT_NAME);
+}
+
 /* Sets end to the end tag of the range. */
 static int range_fill(const struct filler *filler, const struct tag *range, struct tag *end)
 {
@@ -342,6 +391,104 @@ static int range_fill(const struct filler *filler, const struct tag *range, stru
 		       ? rv
 		       : refuse(filler, range->begin,
 				 "this {{range}} lacks its {{end}}; ranges cannot be nested", NULL);
+}
+
+/* ---- slips ---------------------------------------------------------------------- */
+
+/* Returns whether the line has a comment sign, and nothing else, before the tag. */
+static bool is_commented_out(const char *text, const struct tag *tag)
+{
+	const char *begin = tag->begin;
+	bool has_sign = false;
+
+	for (; begin > text && strchr(BLANKS "#", begin[-1]) != NULL; begin--) {
+		has_sign = has_sign || begin[-1] == '#';
+	}
+	return has_sign && (begin == text || begin[-1] == '\n');
+}
+
+/* The range around a tag. */
+struct around {
+	char service[BLX_NAME_SIZE]; /* empty: there is none */
+	bool lacks_port;             /* it has the address of an endpoint, but not its port */
+};
+
+static void around_enter(const struct filler *filler, const struct tag *tag, struct around *around)
+{
+	bool is_range = tag->kind == RANGE;
+
+	(void)snprintf(around->service, sizeof around->service, "%s", is_range ? tag->name : "");
+	around->lacks_port = is_range && block_has(filler, tag->next, ADDRESS) &&
+			     !block_has(filler, tag->next, PORT) &&
+			     !block_has(filler, tag->next, ENDPOINT);
+}
+
+static bool means_port_of_endpoint(
+	const struct blx__template *template, const struct tag *tag, const struct around *around)
+{
+	int order = around->service[0] != '\0' && template->compare_ports != NULL
+			    ? template->compare_ports(template->data, around->service, tag->name)
+			    : -1;
+
+	return order > 0 || (order < 0 && around->lacks_port);
+}
+
+/* Returns what is odd about a valid tag; NULL: nothing. */
+static const char *tag_slip(
+	const struct blx__template *template, const struct tag *tag, const struct around *around)
+{
+	bool begins_line = tag->begin == template->text || tag->begin[-1] == '\n';
+
+	if (tag->kind == OWN_PORT && means_port_of_endpoint(template, tag, around)) {
+		return "{{port NAME}} is the service's own port, also in a range; for the port of "
+		       "the endpoint, write {{port}}, and name it as in {{range app http}}";
+	}
+	if (tag->kind == VALUE && template->value_ends_line != NULL && !begins_line &&
+		strchr("\n", tag->next[strspn(tag->next, BLANKS)]) == NULL &&
+		template->value_ends_line(template->data, tag->name)) {
+		return "the value ends with a line end, which splits this line; store it without "
+		       "one, as by |- or printf";
+	}
+	if (tag->kind == QUOTE && memmem(tag->name, tag->quote_len, "{{\"", 3) != NULL) {
+		return "this quoted text has the start of another one, so it may lack its closing "
+		       "quote";
+	}
+	if (tag->kind == RANGE && is_commented_out(template->text, tag) &&
+		strchr("\n", *tag->next) != NULL) {
+		return "a comment sign does not disable a tag, so this range is still filled; "
+		       "remove it";
+	}
+	return NULL;
+}
+
+/* The template has passed its check. Each warning counts lines, so their number is bounded. */
+static void warn_of_slips(const struct filler *filler)
+{
+	const struct blx__template *template = filler->template;
+	struct blx__template_text text = {
+		.begin = template->text, .is_of_service = template->insert_port != NULL};
+	char cause[BLX_ERROR_MESSAGE_SIZE];
+	struct tag tag = {.kind = QUOTE};
+	struct around around = {.service = ""};
+
+	for (unsigned count = 0; tag.kind != EOT && count < SLIPS_MAX; text.begin = tag.next) {
+		int rv = tag_find(filler, text.begin, &tag);
+		const char *at;
+		const char *slip;
+
+		INVARIANT(rv == 0);
+		text.end = tag.begin;
+		text.is_in_range = around.service[0] != '\0';
+		at = blx__template_find_slip(&text, cause);
+		slip = at != NULL ? cause : tag_slip(template, &tag, &around);
+		if (slip != NULL) {
+			warn(template, at != NULL ? at : tag.begin, slip);
+			count++;
+		}
+		if (tag.kind <= END) {
+			around_enter(filler, &tag, &around);
+		}
+	}
 }
 
 int blx__template_fill(const struct blx__template *template, blx_error *error)
@@ -362,6 +509,9 @@ int blx__template_fill(const struct blx__template *template, blx_error *error)
 	if (rv == 0 && end.next == template->text && template->insert_value == NULL) {
 		warn(template, template->text,
 			"the template has no {{range}}, so the file gets no endpoints");
+	}
+	if (rv == 0 && template->warn != NULL) {
+		warn_of_slips(&filler);
 	}
 	return rv;
 }

@@ -5,7 +5,7 @@
  *
  *	{{range NAME [PORT]}} ... [{{else}} ...] {{end}}	once for each endpoint
  *	{{endpoint}} {{address}} {{port}} {{port_name}} {{service}} {{instance}} {{node}}
- *	{{"TEXT"}}						for text such as {{
+ *	{{"TEXT"}}						for text such as {{ or }}
  *
  * The files of a service also have {{value NAME}} and {{port NAME}}.
  *
@@ -45,13 +45,18 @@ struct blx__template {
 	 * name or the port is unknown, so the range has no endpoints. NULL: no range has any. */
 	int (*resolve)(void *data, const char *name, const char *port_name,
 		struct blx__template_range *range, blx_error *error);
-	/* Gets the line and the cause of each such range. Also called if a template has no
-	 * range and can have no values. May be NULL. */
+	/* Gets the line and the cause of each such range, and of each slip that gives another file
+	 * than its author has meant. May be NULL. */
 	void (*warn)(void *data, const char *text);
 	/* These check the name in such a tag, and write what it stands for. They return NULL, or
 	 * the words that precede the name in a refusal. Both NULL: there are no such tags. */
 	const char *(*insert_value)(void *data, const char *name, bool writes);
 	const char *(*insert_port)(void *data, const char *name, bool writes);
+	/* Returns whether that value is known to end with a line end. May be NULL. */
+	bool (*value_ends_line)(void *data, const char *name);
+	/* Compares the own port of that name with that of a service. 0: they have one number. 1:
+	 * they may differ. -1: the service is not known to have such a port. May be NULL. */
+	int (*compare_ports)(void *data, const char *service, const char *port_name);
 	void *data;
 };
 
@@ -61,5 +66,8 @@ int blx__template_fill(const struct blx__template *template, blx_error *error);
 
 void blx__template_repeat(
 	struct blx__template_range *range, const struct blx__template_endpoint *endpoint);
+
+/* Returns whether the range has {{port_name}}, and so tells the ports of an instance apart. */
+bool blx__template_range_names_ports(const struct blx__template_range *range);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/apply/program_check.h"
 
+#include "core/base/assert.h"
 #include "core/base/c_locale.h"
 
 #include <blixard/blixard.h>
@@ -259,16 +260,18 @@ static const char *find_token(const char *url, int *ret_len)
 /* A single value is spelled as the option is: url=URL,sha256=CHECKSUM,secret=NAME. */
 void blx__program_check_url(const struct program_check *check)
 {
+	PRE(check->program != NULL);
+
 	const struct node *program = check->program;
 	const struct node *field = blx__program_field(program, "url");
 	const char *url = field != NULL ? field->text : program->text;
 	bool has_secret = blx__program_field(program, "secret") != NULL ||
 			  strstr(program->text, ",secret=") != NULL ||
 			  strncmp(program->text, "secret=", 7) == 0;
-	const char *token;
 	int len = 0;
+	const char *token = find_token(url, &len);
 
-	if ((token = find_token(url, &len)) != NULL) {
+	if (token != NULL) {
 		warn(check,
 			"every reader of the definition sees the value of %.*s in its url; store "
 			"that by \"blixard secret put NAME\", write " PROGRAM_TOKEN_WORD

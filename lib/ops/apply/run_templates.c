@@ -7,11 +7,16 @@
 #include "ops/apply/copies.h"
 #include "ops/apply/files.h"
 #include "ops/base/json.h"
+#include "ops/discovery/endpoints.h"
 
 #include <blixard/blixard.h>
 #include <blixard/discovery.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+
+/* Each of them takes a search of the rest of a file that is no template. */
+#define PLAIN_TAGS_MAX 100
 
 /* One template of one service, deployment or job. */
 struct check {
@@ -47,6 +52,31 @@ static blx_value *stored_value(const struct run *run, const char *path)
 		(void)blx_get_consistent(run->client, path, &opts, &value, NULL, NULL);
 	}
 	return value;
+}
+
+/* A file as it will be after the run. */
+struct content {
+	const json_t *entry; /* of the site file; may be NULL */
+	blx_value *value;    /* owned; may be NULL */
+	const char *bytes;   /* NULL: it is not known */
+	size_t len;
+};
+
+static struct content content_of(const struct run *run, const char *path)
+{
+	char file[FILE_NAME_SIZE] = "";
+	struct content content = {
+		.entry = blx__file_name(path, file) == NULL
+				 ? json_object_get(run->desired->entries[SECTION_FILES], file)
+				 : NULL};
+	const json_t *given = json_object_get(content.entry, "content");
+
+	content.value = given == NULL && path[0] != '\0' ? stored_value(run, path) : NULL;
+	content.bytes =
+		content.value != NULL ? blx_value_data(content.value) : json_string_value(given);
+	content.len =
+		content.value != NULL ? blx_value_len(content.value) : json_string_length(given);
+	return content;
 }
 
 /* ---- tags ----------------------------------------------------------------------- */
@@ -90,24 +120,122 @@ static json_t *desired_definition(const struct run *run, const char *name)
 	return NULL;
 }
 
+static bool value_ends_line(void *data, const char *name)
+{
+	const struct check *check = data;
+	const char *path = blx__field_string(json_object_get(check->definition, "files"), name);
+	struct content content = content_of(check->run, path);
+	bool does = path[0] != '\0' && content.len > 0 && content.bytes[content.len - 1] == '\n';
+
+	blx_value_free(content.value);
+	return does;
+}
+
+static int compare_ports(void *data, const char *service, const char *port_name)
+{
+	const struct check *check = data;
+	json_t *definition = desired_definition(check->run, service);
+	const json_t *own = json_object_get(json_object_get(check->definition, "ports"), port_name);
+	const json_t *other = json_object_get(json_object_get(definition, "ports"), port_name);
+	int order = other == NULL ? -1 : json_integer_value(own) == 0 || !json_equal(own, other);
+
+	json_decref(definition);
+	return order;
+}
+
+/* A range without the name of a port has an endpoint for each port of each instance. */
+static int judge_ports(const char *name, const char *first, const char *other,
+	const struct blx__template_range *range, blx_error *error)
+{
+	return other == NULL || blx__template_range_names_ports(range)
+		       ? 0
+		       : blx__error_set(error, BLX_ENOENT,
+				 "%s has several ports, such as %s and %s, and the range is "
+				 "repeated for each; name one, as in {{range %s %s}}",
+				 name, first, other, name, first);
+}
+
+static int judge_desired(json_t *definition, const char *name, const char *port_name,
+	const struct blx__template_range *range, blx_error *error)
+{
+	json_t *ports = json_object_get(definition, "ports");
+	void *first = json_object_iter(ports);
+
+	if (port_name != NULL) {
+		return has(definition, "ports", port_name)
+			       ? 0
+			       : blx__error_set(error, BLX_ENOENT, "%s has no port \"%s\"", name,
+					 port_name);
+	}
+	if (first == NULL) {
+		return blx__error_set(error, BLX_ENOENT,
+			"%s has no ports, so it has no endpoints; give it \"ports\"", name);
+	}
+	return judge_ports(name, json_object_iter_key(first),
+		json_object_iter_key(json_object_iter_next(ports, first)), range, error);
+}
+
+static int judge_stored(const struct run *run, const char *name, const char *port_name,
+	const struct blx__template_range *range, blx_error *error)
+{
+	blx_read_opts opts = {sizeof opts, .timeout_ms = run->opts.timeout_ms};
+	blx_endpoints *endpoints = NULL;
+	int rv = blx_endpoints_get(run->client, name, port_name, &opts, &endpoints, error);
+
+	if (rv == 0 && blx_endpoints_count(endpoints) > 1) {
+		blx_endpoint first = blx__endpoint_at(endpoints, 0);
+
+		for (size_t i = 1; rv == 0 && i < blx_endpoints_count(endpoints); i++) {
+			const char *other = blx__endpoint_at(endpoints, i).port_name;
+
+			rv = judge_ports(name, first.port_name,
+				strcmp(other, first.port_name) != 0 ? other : NULL, range, error);
+		}
+	}
+	blx_endpoints_free(endpoints);
+	return rv;
+}
+
+/* Returns whether it is that of a copy, which exists only after a start. */
+static bool is_name_of_copy(const char *name)
+{
+	const char *dot = strrchr(name, '.');
+
+	return dot != NULL && dot[1] != '\0' && dot[1 + strspn(dot + 1, "0123456789")] == '\0';
+}
+
+/* Without a cluster, only a name that is made of another one is sure to be a slip. */
+static int judge_spelling(const struct run *run, const char *name, blx_error *error)
+{
+	char head[BLX_NAME_SIZE];
+	json_t *definition;
+
+	(void)snprintf(head, sizeof head, "%.*s", (int)strcspn(name, ".:,"), name);
+	definition = desired_definition(run, head);
+	if (definition == NULL && head[0] != '\0' && head[0] != '$') {
+		return 0;
+	}
+	json_decref(definition);
+	return blx__error_set(error, BLX_ENOENT,
+		"the files have no service \"%s\"; a range takes a service and perhaps a port, as "
+		"in {{range app http}}",
+		name);
+}
+
 /* What a range names may come later, so this gives only warnings. */
 static int resolve(void *data, const char *name, const char *port_name,
 	struct blx__template_range *range, blx_error *error)
 {
 	const struct run *run = ((const struct check *)data)->run;
-	blx_read_opts opts = {sizeof opts, .timeout_ms = run->opts.timeout_ms};
 	json_t *definition = desired_definition(run, name);
-	blx_endpoints *endpoints = NULL;
 	int rv = 0;
 
-	(void)range;
-	if (definition == NULL && run->client != NULL && strchr(name, '.') == NULL) {
-		rv = blx_endpoints_get(run->client, name, port_name, &opts, &endpoints, error);
-	} else if (definition != NULL && port_name != NULL &&
-		   !has(definition, "ports", port_name)) {
-		rv = blx__error_set(error, BLX_ENOENT, "%s has no port \"%s\"", name, port_name);
+	if (definition != NULL) {
+		rv = judge_desired(definition, name, port_name, range, error);
+	} else if (!is_name_of_copy(name)) {
+		rv = run->client != NULL ? judge_stored(run, name, port_name, range, error)
+					 : judge_spelling(run, name, error);
 	}
-	blx_endpoints_free(endpoints);
 	json_decref(definition);
 	return rv == BLX_ENOENT ? rv : 0;
 }
@@ -130,6 +258,8 @@ static int check_text(
 		.warn = warn,
 		.insert_value = insert_value,
 		.insert_port = insert_port,
+		.value_ends_line = value_ends_line,
+		.compare_ports = compare_ports,
 		.data = check};
 	blx_reader *reader = NULL;
 	int rv = blx_reader_create(bytes, len, path, &reader, error);
@@ -141,43 +271,89 @@ static int check_text(
 	return rv;
 }
 
+static bool is_changed(const struct check *check, const char *path)
+{
+	const struct plan *plan = &check->run->plan;
+	size_t section = (size_t)(check->section - blx__apply_sections);
+	char file[FILE_NAME_SIZE] = "";
+
+	(void)blx__file_name(path, file);
+	return blx__plan_find(plan, section, check->name) < plan->count ||
+	       blx__plan_find(plan, SECTION_FILES, file) < plan->count;
+}
+
 static void check_template(struct check *check, const char *path, const json_t *service_entry)
 {
-	struct run *run = check->run;
-	const struct plan *plan = &run->plan;
-	char file[FILE_NAME_SIZE] = "";
-	const json_t *entry = blx__file_name(path, file) == NULL
-				      ? json_object_get(run->desired->entries[SECTION_FILES], file)
-				      : NULL;
-	const json_t *content = json_object_get(entry, "content");
-	size_t section = (size_t)(check->section - blx__apply_sections);
+	struct content content = content_of(check->run, path);
 	blx_error why = BLX_ERROR_INIT;
-	blx_value *value;
 
-	if (blx__plan_find(plan, section, check->name) == plan->count &&
-		blx__plan_find(plan, SECTION_FILES, file) == plan->count) {
-		return;
-	}
-	check->place = blx__entry_place(entry != NULL ? entry : service_entry);
-	value = content == NULL ? stored_value(run, path) : NULL;
-	if (content != NULL) {
-		(void)check_text(
-			check, path, json_string_value(content), json_string_length(content), &why);
-	} else if (value != NULL) {
-		(void)check_text(check, path, blx_value_data(value), blx_value_len(value), &why);
+	check->place = blx__entry_place(content.entry != NULL ? content.entry : service_entry);
+	if (content.bytes != NULL) {
+		(void)check_text(check, path, content.bytes, content.len, &why);
 	}
 	if (why.code != 0 && why.code != BLX_ENOENT) {
-		(void)blx__problems_add(run->problems, check->place, why.code, "%s %s: %s",
+		(void)blx__problems_add(check->run->problems, check->place, why.code, "%s %s: %s",
 			check->section->kind, check->name, why.message);
 	}
-	blx_value_free(value);
+	blx_value_free(content.value);
+}
+
+/* Returns the length of a tag at this place that only our templates have; 0: there is none. */
+static size_t own_tag_len(const struct check *check, const char *at)
+{
+	char words[2][BLX_NAME_SIZE] = {"", ""};
+	int len = 0;
+
+	/* NOLINTNEXTLINE(cert-err34-c): it converts no number */
+	if ((sscanf(at, "{{ %63[a-z] }}%n", words[0], &len) == 1 && len > 0) ||
+		(sscanf(at, "{{ %63[a-z] %63[^} \n] }}%n", words[0], words[1], &len) == 2 &&
+			len > 0)) {
+		bool is_own =
+			(strcmp(words[0], "endpoint") == 0 && strstr(at, "{{end}}") != NULL) ||
+			(strcmp(words[0], "address") == 0 && strstr(at, "{{end}}") != NULL) ||
+			(strcmp(words[0], "port") == 0 &&
+				has(check->definition, "ports", words[1])) ||
+			(strcmp(words[0], "value") == 0 &&
+				(has(check->definition, "files", words[1]) ||
+					has(check->definition, "secrets", words[1])));
+
+		return is_own ? (size_t)len : 0;
+	}
+	return 0;
+}
+
+/* Only the site file's own files are read, because a stored one may be large. */
+static void check_plain(
+	struct check *check, const char *name, const char *path, const json_t *service_entry)
+{
+	char file[FILE_NAME_SIZE] = "";
+	const json_t *entry =
+		blx__file_name(path, file) == NULL
+			? json_object_get(check->run->desired->entries[SECTION_FILES], file)
+			: NULL;
+	const char *at = blx__field_string(entry, "content");
+
+	for (size_t tags = 0; tags < PLAIN_TAGS_MAX && (at = strstr(at, "{{")) != NULL;
+		tags++, at += 2) {
+		size_t len = own_tag_len(check, at);
+
+		if (len > 0) {
+			blx__problems_warn(check->run->problems,
+				blx__entry_place(service_entry != NULL ? service_entry : entry),
+				"%s %s: files: %s is no template, so nothing replaces its %.*s; "
+				"write {template: %s}",
+				check->section->kind, check->name, name, (int)(len < 80 ? len : 80),
+				at, path);
+			return;
+		}
+	}
 }
 
 /* entry NULL: only the store has the definition. */
 static void check_definition(
 	struct run *run, size_t section, const char *name, const char *text, const json_t *entry)
 {
-	json_t *definition = text != NULL && strstr(text, "file_options") != NULL
+	json_t *definition = text != NULL && strstr(text, "\"files\"") != NULL
 				     ? json_loads(text, 0, NULL)
 				     : NULL;
 	struct check check = {run, &blx__apply_sections[section], name, definition};
@@ -187,8 +363,14 @@ static void check_definition(
 	json_object_foreach(json_object_get(definition, "files"), file, path)
 	{
 		check.form = form_of(definition, file);
-		if (check.form.is_template && json_is_string(path)) {
+		if (!json_is_string(path) || !is_changed(&check, json_string_value(path))) {
+			continue;
+		}
+		if (check.form.is_template) {
 			check_template(&check, json_string_value(path), entry);
+		} else if (strstr(text, "\"render\"") ==
+			   NULL) { /* "svc render" fills it by itself */
+			check_plain(&check, file, json_string_value(path), entry);
 		}
 	}
 	json_decref(definition);

@@ -11,8 +11,10 @@ struct search {
 	const struct section *section;
 	const json_t *shape;
 	const char *name;
-	bool has_auto_port; /* so its host replaces ${BLIXARD_PORT_NAME} */
-	bool has_files_dir; /* and ${BLIXARD_FILES} */
+	bool has_auto_port;       /* so its host replaces ${BLIXARD_PORT_NAME} */
+	bool has_files_dir;       /* and ${BLIXARD_FILES} */
+	const struct node *ports; /* may be NULL without such a port */
+	const struct node *env;   /* may be NULL */
 };
 
 __attribute__((format(printf, 3, 4))) void blx__slip_warn(
@@ -29,6 +31,17 @@ void blx__slips_of_word(
 void blx__slips_of_command(
 	const struct search *search, const char *field, const struct node *command);
 void blx__slips_of_env(const struct search *search, const struct node *env);
+
+/* What reads a word of a definition. */
+enum word_use {
+	WORD_OTHER,    /* a host replaces nothing in it */
+	WORD_REPLACED, /* an argument, or the value of a variable */
+	WORD_SCRIPT    /* likewise, and its program may replace variables too */
+};
+
+/* slips_variables.c. Returns whether it has warned. */
+bool blx__slips_of_variables(
+	const struct search *search, const char *field, const struct node *word, enum word_use use);
 
 /* slips_data.c. data is a scalar or a mapping. */
 bool blx__data_has_slip(const struct node *data, char ret_text[BLX_ERROR_MESSAGE_SIZE]);

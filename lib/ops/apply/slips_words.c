@@ -4,6 +4,7 @@
 #include "ops/apply/slips_impl.h"
 
 #include "ops/apply/jobs.h"
+#include "ops/apply/program_check.h"
 
 #include <string.h>
 
@@ -47,22 +48,20 @@ static bool has_template_tag(const char *string)
 	const char *open = strstr(string, "{{ ");
 	size_t len = open != NULL ? strspn(open + 3, "abcdefghijklmnopqrstuvwxyz_0123456789.") : 0;
 
-	return len > 0 && open[3] != '.' && strncmp(open + 3 + len, " }}", 3) == 0;
+	return (len > 0 && open[3] != '.' && strncmp(open + 3 + len, " }}", 3) == 0) ||
+	       strstr(string, "{{port ") != NULL || strstr(string, "{{ port ") != NULL ||
+	       strstr(string, "{{value ") != NULL || strstr(string, "{{ value ") != NULL ||
+	       strstr(string, "{{endpoint}}") != NULL;
 }
 
-static bool is_port(const char *variable)
+/* slips_variables.c and program_check.c have judged these. */
+static bool is_replaced(const char *field, const char *variable)
 {
-	return strncmp(variable, PORT_REFERENCE, strlen(PORT_REFERENCE)) == 0;
-}
-
-static bool is_replaced(const struct search *search, const char *variable)
-{
-	if (strncmp(variable, FILES_REFERENCE, strlen(FILES_REFERENCE)) == 0) {
-		return search->has_files_dir;
-	}
-	return is_port(variable) ? search->has_auto_port
-				 : strcmp(search->section->name, "jobs") == 0 &&
-					   strcmp(variable, JOB_ARGS_WORD) == 0;
+	return (strncmp(field, "program", strlen("program")) == 0 &&
+		       strncmp(variable, PROGRAM_TOKEN_WORD, strlen(PROGRAM_TOKEN_WORD)) == 0) ||
+	       strncmp(variable, FILES_REFERENCE, strlen(FILES_REFERENCE)) == 0 ||
+	       strncmp(variable, PORT_REFERENCE, strlen(PORT_REFERENCE)) == 0 ||
+	       strncmp(variable, JOB_ARGS_WORD, strlen(JOB_ARGS_WORD)) == 0;
 }
 
 /* JSON has only one kind of quotes, so its author could not say that the dollar is meant. */
@@ -72,15 +71,8 @@ static bool warn_of_variable(
 	int len = 0;
 	const char *variable = find_variable(word->text, &len);
 
-	while (variable != NULL && is_replaced(search, variable)) {
+	while (variable != NULL && is_replaced(field, variable)) {
 		variable = find_variable(variable + len, &len);
-	}
-	if (variable != NULL && is_port(variable)) {
-		blx__slip_warn(search, word,
-			"%s: nothing replaces %.*s, because no port is auto; write the number, or "
-			"make the port auto",
-			field, len < 60 ? len : 60, variable);
-		return true;
 	}
 	if (variable == NULL || word->is_single_quoted || word->kind == NODE_BLOCK ||
 		search->syntax->is_json) {
@@ -123,11 +115,22 @@ static bool warn_of_comment(const struct search *search, const char *field, cons
 	return word->is_cut;
 }
 
+/* A word with blanks or single quotes may be a script of any kind. */
+static enum word_use use_of(const struct node *word)
+{
+	return word->is_single_quoted || word->kind == NODE_BLOCK ||
+			       strpbrk(word->text, BLANKS) != NULL
+		       ? WORD_SCRIPT
+		       : WORD_REPLACED;
+}
+
 void blx__slips_of_word(
 	const struct search *search, const char *field, const struct node *word, bool is_free)
 {
 	if (!(is_free && warn_of_comment(search, field, word)) &&
-		!warn_of_template(search, field, word)) {
+		!warn_of_template(search, field, word) &&
+		!blx__slips_of_variables(search, field, word,
+			strcmp(field, "env") == 0 ? use_of(word) : WORD_OTHER)) {
 		(void)warn_of_variable(search, field, word);
 	}
 }
@@ -298,7 +301,9 @@ void blx__slips_of_command(
 	for (size_t i = 1; i < command->count; i++) {
 		const struct node *word = command->items[i];
 
-		if (warn_of_comment(search, field, word) || warn_of_template(search, field, word)) {
+		if (warn_of_comment(search, field, word) || warn_of_template(search, field, word) ||
+			blx__slips_of_variables(search, field, word,
+				option > 0 && i == option + 1 ? WORD_SCRIPT : use_of(word))) {
 			continue;
 		}
 		if (i == option &&

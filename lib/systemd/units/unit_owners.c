@@ -192,8 +192,7 @@ static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 	search_begin(doing, read->facts.exec.is_user_dynamic);
 }
 
-/* The program stays as the host's list has allowed it. NULL: out of memory. */
-static const char **argv_expand(const struct blx__files_dir *dir, const char *const *argv)
+const char **blx__files_argv_expand(const struct blx__files_dir *dir, const char *const *argv)
 {
 	const char **result = NULL;
 	size_t count = 0;
@@ -233,7 +232,7 @@ void blx__doing_find_owners(struct blx__doing *doing, void (*next)(struct blx__d
 		files->next = next;
 		blx__files_dir_init(
 			&files->dir, manager->owner->run_dir, manager->name, doing->call->unit);
-		files->argv = argv != NULL ? argv_expand(&files->dir, argv) : NULL;
+		files->argv = argv != NULL ? blx__files_argv_expand(&files->dir, argv) : NULL;
 	}
 	if (files == NULL || (argv != NULL && files->argv == NULL)) {
 		blx__doing_fail(doing, BLX_ENOMEM, "out of memory");

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/assert.h"
+#include "core/base/mem.h"
 #include "core/base/launcher.h"
 #include "core/os/fd.h"
 #include "store/record/service/run_user.h"
@@ -539,13 +540,18 @@ static bool is_temporary(const char *path)
 				       strncmp(path, "/var/tmp/", strlen("/var/tmp/")) == 0);
 }
 
-static int add_draft(sd_bus_message *m, const struct blx__files_dir *dir)
+static int add_files(sd_bus_message *m, const struct blx__files_dir *dir)
 {
 	char variable[sizeof BLX__FILES_VARIABLE "=" + sizeof dir->path];
 
 	(void)snprintf(variable, sizeof variable, BLX__FILES_VARIABLE "=%s", dir->path);
-	return sd_bus_message_append(m, "(sv)(sv)", "BindReadOnlyPaths", "a(ssbt)", 1, dir->draft,
-		dir->path, 0, (uint64_t)0, "Environment", "as", 1, variable);
+	return sd_bus_message_append(m, "(sv)", "Environment", "as", 1, variable);
+}
+
+static int add_draft(sd_bus_message *m, const struct blx__files_dir *dir)
+{
+	return sd_bus_message_append(m, "(sv)", "BindReadOnlyPaths", "a(ssbt)", 1, dir->draft,
+		dir->path, 0, (uint64_t)0);
 }
 
 /* A fence agent prints an unknown option with its value, also a password. It logs its other errors
@@ -567,10 +573,10 @@ static int add_streams(sd_bus_message *m, const struct blx__fence_agent_fds *age
 }
 
 /* The journal gets no line about a probe that passes. Each probe has another name, because systemd
- * may not have collected the unit of the last one. agent and tested may be NULL. */
+ * may not have collected the unit of the last one. agent and files may be NULL. */
 static sd_bus_message *check_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const struct blx__unit_setup *setup, const char *user,
-	const struct blx__fence_agent_fds *agent, const struct blx__files_dir *tested,
+	const struct blx__fence_agent_fds *agent, const struct blx__files_dir *files, bool is_test,
 	struct blx__check_run *run)
 {
 	bool is_dynamic = user[0] == '\0' && strcmp(manager_name(manager), "system") == 0;
@@ -593,8 +599,9 @@ static sd_bus_message *check_message(struct blx__unit_manager *manager, sd_bus *
 	rv = rv < 0 ? rv
 		    : sd_bus_message_append(m, "(sv)(sv)(sv)", "SyslogIdentifier", "s", tag,
 			      "SyslogLevel", "i", LOG_NOTICE, "LogLevelMax", "i", LOG_NOTICE);
-	if (rv >= 0 && tested != NULL) {
-		rv = add_draft(m, tested);
+	if (rv >= 0 && files != NULL) {
+		rv = add_files(m, files);
+		rv = rv < 0 || !is_test ? rv : add_draft(m, files);
 	}
 	rv = rv < 0 ? rv : add_streams(m, agent, run);
 	rv = rv < 0 ? rv : blx__check_privileges_append(m, run);
@@ -636,14 +643,24 @@ sd_bus_message *blx__unit_account_message(
 
 sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const struct blx__unit_setup *setup, const char *user,
-	const struct blx__fence_agent_fds *agent, struct blx__check_run *run)
+	const struct blx__fence_agent_fds *agent, const char *unit, struct blx__check_run *run)
 {
-	return check_message(manager, bus, setup, user, agent, NULL, run);
+	BLX__CLEANUP_FREE const char **argv = NULL;
+	struct blx__unit_setup expanded = *setup;
+	struct blx__files_dir dir;
+
+	blx__files_dir_init(&dir, manager->owner->run_dir, manager->name, unit);
+	if (agent != NULL || !blx__files_dir_exists(&dir)) {
+		return check_message(manager, bus, setup, user, agent, NULL, false, run);
+	}
+	expanded.argv = argv = blx__files_argv_expand(&dir, setup->argv);
+	return argv != NULL ? check_message(manager, bus, &expanded, user, NULL, &dir, false, run)
+			    : NULL;
 }
 
 sd_bus_message *blx__unit_test_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const struct blx__unit_setup *setup, const char *user, const struct blx__files_dir *dir,
 	struct blx__check_run *run)
 {
-	return check_message(manager, bus, setup, user, NULL, dir, run);
+	return check_message(manager, bus, setup, user, NULL, dir, true, run);
 }

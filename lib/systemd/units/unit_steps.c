@@ -404,8 +404,8 @@ static void step_check(struct blx__doing *doing, sd_bus *bus)
 		blx__check_run_begin(&doing->check, doing->manager);
 	}
 	blx__doing_send(doing,
-		blx__unit_check_message(
-			doing->manager, bus, setup, doing->user, agent, &doing->check),
+		blx__unit_check_message(doing->manager, bus, setup, doing->user, agent,
+			doing->call->unit, &doing->check),
 		blx__doing_on_job);
 	if (agent != NULL) {
 		(void)close(agent->in);

@@ -65,10 +65,15 @@ void blx__doing_update_ended(struct blx__doing *doing, const char *result);
 
 /* ---- unit_setup.c ---- */
 
-/* For BLX__UNIT_CHECK. agent is NULL unless the program is a fence agent. */
+/* Returns the command with the directory in its arguments, for blx__free(). The program stays as
+ * the host's list has allowed it. NULL: out of memory. */
+const char **blx__files_argv_expand(const struct blx__files_dir *dir, const char *const *argv);
+
+/* For BLX__UNIT_CHECK. agent is NULL unless the program is a fence agent. A check finds the files
+ * of the unit that it checks. */
 sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const struct blx__unit_setup *setup, const char *user,
-	const struct blx__fence_agent_fds *agent, struct blx__check_run *run);
+	const struct blx__fence_agent_fds *agent, const char *unit, struct blx__check_run *run);
 /* Like blx__unit_check_message(), for a program that finds the draft in place of the directory. */
 sd_bus_message *blx__unit_test_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const struct blx__unit_setup *setup, const char *user, const struct blx__files_dir *dir,

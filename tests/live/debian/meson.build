@@ -46,6 +46,8 @@ if import('fs').is_dir(meson.project_source_root() / 'build-tools' / 'debian')
     depends: [blixard_exe, agentd_exe, helper_exe], suite: 'live', timeout: 400)
   test('live-rollbacks-twenty', find_program('releases.sh'), args: ['20'], env: fresh_env,
     depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 2400)
+  test('live-downloads', find_program('downloads.sh'), env: fresh_env,
+    depends: [blixard_exe, agentd_exe, helper_exe], suite: 'live', timeout: 600)
   test('live-transfer', find_program('transfer.sh'), env: fresh_env,
     depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 1200)
   test('live-stops', find_program('stops.sh'), env: fresh_env,

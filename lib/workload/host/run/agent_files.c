@@ -8,6 +8,7 @@
 #include "store/record/input/delivery_parts.h"
 #include "store/record/input/file_options.h"
 #include "store/record/service/definition.h"
+#include "store/record/service/port_variables.h"
 #include "store/record/service/ports.h"
 #include "store/record/table/words.h"
 #include "workload/host/decide/reload.h"
@@ -378,11 +379,17 @@ static uint64_t facts_of(const struct blx__agent_entry *entry, const struct blx_
 /* The test runs as a check does. */
 static int update_add_test(struct update *update, const struct blx__service *service)
 {
+	BLX__CLEANUP_FREE char *words =
+		blx__memdup(service->reload_test, sizeof service->reload_test);
 	struct blx__unit_setup *setup = &update->setup;
 
+	if (words == NULL) {
+		return BLX_ENOMEM;
+	}
+	blx__ports_expand_command(service, words, service->reload_test_count);
 	memcpy(update->user, update->entry->user.wanted, sizeof update->user);
 	memcpy(update->program, update->entry->delivery.started, sizeof update->program);
-	update->test = blx__words_argv(service->reload_test, service->reload_test_count);
+	update->test = blx__words_argv(words, service->reload_test_count);
 	setup->argv = update->test;
 	setup->user = update->user[0] != '\0' ? update->user : NULL;
 	setup->program_sha256 = update->program[0] != '\0' ? update->program : NULL;

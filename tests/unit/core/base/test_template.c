@@ -36,7 +36,7 @@ static void warn(void *data, const char *text)
 	(void)snprintf(warning, sizeof warning, "%s", text);
 }
 
-/* expected is the result, or a part of the message. */
+/* expected is the result, or a part of the message. NULL: any result. */
 static void fill(const char *text, int code, const char *expected)
 {
 	struct blx__template template = {
@@ -53,7 +53,7 @@ static void fill(const char *text, int code, const char *expected)
 	cr_assert_eq(blx__template_fill(&template, &error), code, "%s: %s", text, error.message);
 	cr_assert_eq(fclose(to), 0);
 	if (code == 0) {
-		cr_assert_str_eq(result, expected);
+		cr_assert_str_eq(result, expected != NULL ? expected : result);
 	} else {
 		cr_assert(strstr(error.message, expected) != NULL, "%s", error.message);
 	}
@@ -87,6 +87,39 @@ Test(template, braces_can_be_text)
 {
 	fill("{{\"{{\"}} } }} {", 0, "{{ } }} {");
 	fill("{{range app}}{{{port}}}{{end}}", 0, "{80}{81}");
+}
+
+Test(template, a_quoted_text_can_have_closing_braces_and_any_length)
+{
+	char text[512];
+
+	fill("{{\"{{\"}} $labels.instance {{\"}}\"}}", 0, "{{ $labels.instance }}");
+	fill("a: {{ \"{{ printf \"%d\" $value }}\" }}}", 0, "a: {{ printf \"%d\" $value }}}");
+	fill("{{\"\"}}{{\"\"\"}}", 0, "\"");
+	(void)snprintf(text, sizeof text, "{{\"%0400d\"}}", 7);
+	fill(text, 0, strtok(strcpy((char[512]){0}, text), "{\""));
+	fill("{{\"a\n\"}}", BLX_EINVAL, "lacks its }}");
+	fill("{{ $labels.instance }}", BLX_EINVAL, "write it in quotes");
+}
+
+Test(template, text_that_was_meant_as_a_tag_gives_a_warning)
+{
+	static const char *const cases[][2] = {{"{endpoint}", "t:2: {endpoint} is copied"},
+		{"{port}}", "{port}} is copied"}, {"{ {address} }", "{ {address} is copied"},
+		{"{{\"a}} {{\"b\"}}", "may lack its closing quote"},
+		{"{{end}}\n{range x}\n{{range x}}", "t:3: {range x} is copied"},
+		{"{{end}}\n # {{range x}}\n", "a comment sign does not disable"},
+		{"{host} { port 80 } ${HOME} {{end}}{port}{{range x}}", ""}};
+	char text[128];
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		(void)snprintf(text, sizeof text, "{{range x}}\n%s{{end}}", cases[i][0]);
+		warning[0] = '\0';
+		fill(text, 0, NULL);
+		cr_assert(cases[i][1][0] != '\0' ? strstr(warning, cases[i][1]) != NULL
+						 : warning[0] == '\0',
+			"%s: %s", text, warning);
+	}
 }
 
 Test(template, mistakes_name_their_line_even_where_no_endpoint_reaches_them)
