@@ -8,4 +8,4 @@ then the health of n3 is Degraded for 15 s
 when the replicas on n3 catch up
 then the health of n3 is Healthy within 2 s
 then the health of n3 is Healthy for 15 s
-then there is no checkpoint within 2 s
+then no member has a checkpoint within 2 s

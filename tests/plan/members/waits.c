@@ -213,6 +213,11 @@ static bool has_no_checkpoint(char **args)
 		       blx__group_inside(group_of(0)).tree, (const uint8_t *)":waits", 6) == 0;
 }
 
+static bool has_no_member_checkpoint(char **args)
+{
+	return blx__tree_child(blx__group_inside(group_of(0)).tree, ":waits", "members") == NULL;
+}
+
 static bool is_migrating(char **args)
 {
 	char path[BLX_ID_SIZE + 32];
@@ -282,6 +287,7 @@ static const struct {
 } facts[] = {
 	{"the lease exists", has_lease},
 	{"the lease has ended", has_ended_lease},
+	{"no member has a checkpoint", has_no_member_checkpoint},
 	{"the migration goes on", is_migrating},
 	{"the migration has ended", has_ended_migration},
 	{"nothing is written", is_idle},
