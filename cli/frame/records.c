@@ -196,6 +196,13 @@ static const char *remark_of(const struct ctx *ctx, const json_t *record)
 	if (status_flag(record, "shutting_down")) {
 		return "shutting down";
 	}
+	if (status_has_text(record, "probation_cause") &&
+		!status_is(record, "probation", "Warned")) {
+		return status_has_text(record, "lease_fault")
+			       ? ctx_fill(ctx, record, "on probation, no lease: {lease_fault}")
+			       : ctx_fill(ctx, record,
+					 "on probation, kept losing its lease: {probation_cause}");
+	}
 	if (status_has_text(record, "lease_fault")) {
 		return ctx_fill(ctx, record, "no lease: {lease_fault}");
 	}

@@ -230,6 +230,13 @@ enum blx_record_kind {
 	 *	lease_fault      why the host has no lease that it can use, for people; empty: it
 	 *	                 has one, or its health is Failed. Otherwise its health is Degraded,
 	 *	                 and it gets no services. Written by the leader
+	 *	probation        "None", or "Warned" after one recent lapse of the lease. In the
+	 *	                 other states the node gets a service only if no other fits:
+	 *	                 "Flapping" and "Fencing" while its services leave, and then
+	 *	                 "Recovering". Written by the leader, like the next two;
+	 *	                 blx_host_undrain() ends it
+	 *	probation_cause  of the last lapse, for people
+	 *	lease_lapses     integer: how often the host has lost its lease
 	 *	fence_agent      path of the program that cuts the host's power; empty: none
 	 *	fence_options    object of strings: the options of that agent
 	 *	fence_secret     name of the secret with its password; empty: none

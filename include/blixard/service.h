@@ -363,8 +363,8 @@ BLX_API int blx_host_drain(blx_client *client, const char *node, uint32_t deadli
  */
 BLX_API int blx_host_drain_wait(
 	blx_client *client, const char *node, uint32_t timeout_ms, blx_error *error);
-/* Accepts services again: ends a drain, and reverts blx_host_failover(). BLX_ENOENT: no such
- * node. */
+/* Accepts services again: ends a drain or a probation, and reverts blx_host_failover().
+ * BLX_ENOENT: no such node. */
 BLX_API int blx_host_undrain(
 	blx_client *client, const char *node, uint32_t timeout_ms, blx_error *error);
 

@@ -160,6 +160,7 @@ static bool node_fill(blx_place_model *model, struct blx__plan_node *node, const
 	*node = (struct blx__plan_node){.name = blx__word_of(&model->words, name),
 		.status = info->status,
 		.health = info->health,
+		.probation = (uint8_t)info->probation,
 		.draining = info->draining != 0,
 		.shutting_down = info->shutting_down != 0,
 		.lacks_lease = info->lease_fault[0] != '\0',

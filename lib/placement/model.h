@@ -64,6 +64,7 @@ struct blx__plan_node {
 	blx__word name;
 	int status;
 	int health;
+	uint8_t probation; /* enum blx__probation */
 	bool draining;
 	bool shutting_down;
 	bool lacks_lease;

@@ -9,6 +9,7 @@
 #include "core/base/opts.h"
 #include "core/base/texts.h"
 #include "placement/place.h"
+#include "store/record/cluster/probation.h"
 #include "store/record/service/definition.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/service/ports.h"
@@ -18,6 +19,8 @@
 
 /* More than the rest of any score, with the penalty for a port. */
 #define FAILURE_PENALTY (INT64_C(1) << 50)
+/* Less, because a service runs at least now and then on a host that keeps losing its lease. */
+#define PROBATION_PENALTY (INT64_C(1) << 49)
 
 /* ---- constraints ---------------------------------------------------------------- */
 
@@ -233,6 +236,7 @@ int64_t blx__plan_failure_penalty(const blx_place_plan *plan, const struct blx__
 int64_t blx__plan_score(const blx_place_plan *plan, const struct blx__plan_node *node)
 {
 	return score_of_strategy(plan, node) - blx__plan_failure_penalty(plan, node) -
+	       (blx__is_on_probation(node->probation) ? PROBATION_PENALTY : 0) -
 	       (plan->request.ports.count > 0 ? blx__plan_port_penalty(plan, node) : 0);
 }
 

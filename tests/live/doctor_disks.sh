@@ -79,11 +79,13 @@ for i in 1 2 1 2 1 2; do
 	expect 1 "the disk of n2 is slow" host_on $i doctor
 	never_says $i "Its services move to other nodes"
 done
-host_on 1 failover n2
-until_true 90 runs_on false
+until_true 120 runs_on false
+says 1 node "n2 is on probation"
+expect 0 "on probation" host_on 1 node ls
 delay 2 0
-host_on 1 node undrain n2
 host_back 2
+host_on 1 node undrain n2
+never_says 1 "is on probation"
 until_true 60 is_sound
 
 echo "-- the disks of both followers hang"

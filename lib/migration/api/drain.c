@@ -6,6 +6,7 @@
 #include "core/base/opts.h"
 #include "core/base/texts.h"
 #include "core/base/time.h"
+#include "store/record/cluster/probation.h"
 #include "store/record/table/structs.h"
 
 #include <string.h>
@@ -58,6 +59,8 @@ static int change_undrain(void *record, int exists, void *data, blx_error *error
 	info->copy_data = 0;
 	info->evicted = 0;
 	info->drain_deadline = 0;
+	info->probation = BLX__PROBATION_NONE;
+	memset(info->probation_cause, 0, sizeof info->probation_cause);
 	/* The leader sets the status to Failed again if the node is not heard. */
 	info->status = info->health == BLX_HEALTH_FAILED ? BLX_HOST_FAILED : BLX_HOST_ACTIVE;
 	return 0;

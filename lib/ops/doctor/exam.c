@@ -163,11 +163,11 @@ static const struct {
 				      "and that of blixard-agentd."},
 	[LEASE_DISK_FULL] = {"host-lease",
 		"Free space on the disk of its data directory. It then gets a lease by itself."},
-	[LEASE_DISK_SLOW] = {"host-lease", "Its disk holds its replica back. While the disk is "
-					   "slow, its services can stay down "
-					   "without a failover. To move them, run \"blixard "
-					   "failover NODE\" at another member, "
-					   "and \"blixard node undrain NODE\" after the repair."},
+	[LEASE_DISK_SLOW] = {"host-lease",
+		"Its disk holds its replica back, so repair or replace that disk. If the lease "
+		"lapses again, the host is put on probation, and the services that a sound host "
+		"can take move there. To move them now, run \"blixard failover NODE\" at another "
+		"member, and \"blixard node undrain NODE\" after the repair."},
 	[LEASE_NO_COMMIT] = {"host-lease", AFTER_COMMIT},
 	[LEASE_LAG] = {"host-lease", "Its replica must catch up. Check its disk, its log and the "
 				     "network to the leader."},
@@ -178,10 +178,14 @@ static const struct {
 	[NODE] = {"node", "Check that host. Its services move to other nodes, unless their data or "
 			  "their definition keeps them there. \"blixard ls\" shows what is down."},
 	[NODE_DEGRADED] = {"node",
-		"Check that host. Its services move only once it has asked for no lease for "
-		"health.failed_after, so a host that comes and goes keeps them. \"blixard failover "
-		"NODE\" at another member moves those that may move. \"blixard ls\" shows what is "
-		"down."},
+		"Check that host. The services that may move leave it when it has asked for no "
+		"lease for health.failed_after, or loses its lease again. \"blixard failover "
+		"NODE\" "
+		"at another member moves them now. \"blixard ls\" shows what is down."},
+	[NODE_PROBATION] = {"node",
+		"Check its disk, its network and its log. It gets a service only if no other node "
+		"fits, until it has kept its lease for ten times health.failed_after. After a "
+		"repair, \"blixard node undrain NODE\" ends that at once."},
 	[NODE_GONE] = {"node",
 		"Wait for the fence. If a service stays or was in maintenance, make sure that the "
 		"removed host is off, and run \"blixard node confirm-off NODE\". Until its "

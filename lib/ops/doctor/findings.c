@@ -603,6 +603,12 @@ static void check_node(struct exam *exam, const char *name, const json_t *node)
 			"store a report, or does not see its units",
 			name);
 	}
+	if (blx__field_string(node, "probation_cause")[0] != '\0' &&
+		!is(node, "probation", "Warned")) {
+		blx__exam_add(exam, WARNING, NODE_PROBATION,
+			"the node %s is on probation, because it has lost its lease repeatedly: %s",
+			name, blx__field_string(node, "probation_cause"));
+	}
 }
 
 static void check_migration(struct exam *exam, const char *id, const json_t *migration)

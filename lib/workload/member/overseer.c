@@ -75,6 +75,13 @@ static uint64_t op_kept_ns(const char *name, void *data)
 	return blx__hosts_kept_ns(overseer->hosts, name);
 }
 
+static uint64_t op_lapsed_ns(const char *name, void *data)
+{
+	struct blx__overseer *overseer = data;
+
+	return blx__hosts_lapsed_ns(overseer->hosts, name);
+}
+
 static const char *op_lease_fault(const char *name, void *data)
 {
 	struct blx__overseer *overseer = data;
@@ -285,6 +292,7 @@ static const struct blx__reconcile_ops ops = {
 	.pin = op_pin,
 	.member = op_member,
 	.kept_ns = op_kept_ns,
+	.lapsed_ns = op_lapsed_ns,
 	.lease_fault = op_lease_fault,
 	.attester = op_attester,
 	.waiting_boot = op_waiting_boot,

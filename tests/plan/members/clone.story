@@ -12,6 +12,8 @@ then web is not ready: n3 clone within 3 s
 when n2 becomes the leader
 then web runs on the other machine for 12 s
 then web is ready on n3 within 15 s
+# A second lapse would put the host on probation.
+when an operator undrains n3
 given web stops slowly on n3
 when the other machine takes the place of n3
 then web runs on the other machine for 15 s

@@ -10,7 +10,8 @@ then web is ready only while it runs for 20 s
 then web runs nowhere
 then web is ready only while it runs for 7 s
 then web is ready on n3
-# The time for which the host was off counts.
+# The time for which the host was off counts. A second lapse would put the host on probation.
+when an operator undrains n3
 when host n3 is switched off
 when 27000 ms pass
 when host n3 boots

@@ -7,6 +7,7 @@
 #include "sim/testing/cluster.h"
 #include "store/record/cluster/lease_record.h"
 #include "support/script.h"
+#include "workload/leader/loop/hosts.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -268,6 +269,16 @@ static bool has_health(char **args)
 	return has;
 }
 
+static bool has_probation(char **args)
+{
+	static const char *const names[] = {"None", "Warned", "Flapping", "Fencing", "Recovering"};
+	static struct blx__host node;
+	uint64_t revision;
+
+	return blx__hosts_record(group_of(0), args[0], &node, &revision) &&
+	       strcmp(names[node.probation], args[1]) == 0;
+}
+
 static bool has_rollout_state(char **args)
 {
 	json_t *version = json_integer(1);
@@ -293,6 +304,7 @@ static const struct {
 	{"nothing is written", is_idle},
 	{"there is no checkpoint", has_no_checkpoint},
 	{"the health of * is *", has_health},
+	{"the probation of * is *", has_probation},
 	{"the rollout is *", has_rollout_state},
 };
 

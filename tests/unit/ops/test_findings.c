@@ -834,12 +834,16 @@ Test(findings, a_slow_disk_is_told_from_one_that_hangs)
 #define SLOW "log_last_sync_seconds 4\nblixard_disk_is_slow 1"
 #define HUNG "log_waiting_seconds 9\nblixard_disk_is_slow 1"
 
-Test(findings, no_move_is_promised_for_the_services_of_a_host_with_a_slow_disk)
+Test(findings, the_advice_for_a_slow_disk_says_when_the_services_move)
 {
 	assert_advises(survey_with("b", SLOW "\nblixard_host_lease_left_seconds 0", "{}"),
 		"host-lease", "run \"blixard failover b\" at another member");
 	assert_advises(survey_with("b", SLOW, "{'nodes': {'b': {'health': 'Degraded'}}}"), "node",
-		"a host that comes and goes keeps them");
+		"or loses its lease again");
+	assert_advises(survey_with("b", SLOW,
+			       "{'nodes': {'b': {'health': 'Healthy', 'probation': 'Recovering', "
+			       "'probation_cause': 'its replica does not catch up'}}}"),
+		"node", "\"blixard node undrain b\" ends that at once");
 	assert_advises(survey_with("b", SLOW, "{'nodes': {'b': {'health': 'Failed'}}}"), "node",
 		"Its services move to other nodes");
 }

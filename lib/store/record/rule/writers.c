@@ -33,7 +33,7 @@ static const char *const *const node_fields_of[] = {
 		"fence_options", "fence_secret"),
 	[BLX__WRITER_LEADER] = FIELDS("health", "last_heartbeat", "gone", "lease_epoch",
 		"fenced_stop", "lease_fault", "unconfirmed", "lagging_group", "drain_result",
-		"drain_cause"),
+		"drain_cause", "probation", "probation_cause", "lease_lapses"),
 	[BLX__WRITER_HOST] = FIELDS("member", "lease", "lease_boot", "shutting_down", "cpu",
 		"memory", "capabilities", "zone", "address", "drivers", "drivers_only", "fencing"),
 	[BLX__WRITER_DERIVED] = FIELDS("status", "timestamp"),

@@ -451,6 +451,11 @@ struct blx__host {
 	int drivers_only; /* 1: it runs no units */
 	/* Why the host has no lease that it can use; empty: it has one. Written by the leader. */
 	char lease_fault[BLX__LEASE_FAULT_SIZE];
+	/* These three are written by the leader (leader/decide/probation.h). */
+	int probation;                               /* enum blx__probation */
+	char probation_cause[BLX__LEASE_FAULT_SIZE]; /* of the last lapse; empty in the state None
+						      */
+	int64_t lease_lapses;                        /* that were counted; never decreases */
 	/* cluster/fence_agent.h */
 	char fence_agent[BLX__DETAIL_MAX];     /* a path; empty: none */
 	char fence_options[BLX__SOURCES_SIZE]; /* packed as in table/dict.h */

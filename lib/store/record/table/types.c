@@ -41,6 +41,9 @@ static const struct blx__field fencing_fields[] = {
 static const struct blx__record fencing_record =
 	PART("the fencing of a node", struct blx__fencing, fencing_fields);
 
+static const char *const probations[] = {
+	"None", "Warned", "Flapping", "Fencing", "Recovering", NULL};
+
 static const struct blx__field node_fields[] = {
 	{ENUM(struct blx__host, status, node_statuses), ALWAYS},
 	{TEXTS(struct blx__host, capabilities)},
@@ -81,6 +84,9 @@ static const struct blx__field node_fields[] = {
 	{ENUM(struct blx__host, drain_result, blx__result_names), ADDED(BLX__FORMAT_OUTCOMES)},
 	{TEXT(struct blx__host, drain_cause), ADDED(BLX__FORMAT_OUTCOMES)},
 	{BOOL(struct blx__host, former_units_off), ADDED(BLX__FORMAT_LEFTOVERS)},
+	{ENUM(struct blx__host, probation, probations), ADDED(BLX__FORMAT_HOST_PROBATION)},
+	{TEXT(struct blx__host, probation_cause), ADDED(BLX__FORMAT_HOST_PROBATION)},
+	{COUNTER(struct blx__host, lease_lapses), ADDED(BLX__FORMAT_HOST_PROBATION)},
 };
 
 static const struct blx__field use_fields[] = {

@@ -341,6 +341,7 @@ static void on_kept(struct blx__request *request, const struct blx__response *re
 	blx__group_submit_done(steward->group);
 	if (response->code == 0) {
 		steward->status.told = steward->status.in_renewal;
+		steward->told_lapses = steward->lapses;
 	}
 	/* A new leader may answer from an outdated record. */
 	if (response->code == BLX_EINUSE && blx__steward_is_other_boot(steward)) {

@@ -94,7 +94,8 @@ struct blx__steward {
 	uint64_t sent_ns;
 	bool confirmed; /* renewed, but the replica has not reached confirmed_revision yet */
 	uint64_t confirmed_revision;
-	uint64_t lapses; /* leases that had expired when the next one came */
+	uint64_t lapses;      /* leases that had expired when the next one came */
+	uint64_t told_lapses; /* that count, as of the last request that was answered */
 	struct blx__steward_status status;
 	struct blx__steward_v5 v5;
 	struct blx__steward_clone clone;

@@ -118,6 +118,16 @@ static void group_set_encode(struct blx__buf *body, const struct blx__group_set 
 	}
 }
 
+static uint8_t flags_of(const struct blx__steward *steward, enum blx__keep_form form)
+{
+	if (form == BLX__KEEP_RENEWAL && steward->lapses != steward->told_lapses &&
+		blx__setting_of(blx__group_inside(steward->group).tree, BLX__SETTING_VERSION) >=
+			BLX__FORMAT_HOST_PROBATION) {
+		return BLX__KEEP_AFTER_LAPSE;
+	}
+	return form == BLX__KEEP_STATUS ? BLX__KEEP_ONLY_STATUS : 0;
+}
+
 /* loop/hosts.c has the layout. */
 struct blx__host_status blx__steward_encode(
 	const struct blx__steward *steward, enum blx__keep_form form, struct blx__buf *body)
@@ -138,7 +148,7 @@ struct blx__host_status blx__steward_encode(
 	}
 	blx__put_u64(body, halted_in);
 	blx__put_text(body, status.fault);
-	blx__put_u8(body, form == BLX__KEEP_STATUS ? BLX__KEEP_ONLY_STATUS : 0);
+	blx__put_u8(body, flags_of(steward, form));
 	blx__put_u64(body, (uint64_t)steward->boot.id);
 	if (status.attests) {
 		group_set_encode(body, &status.attestation.covered);

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
 #include "core/base/time.h"
+#include "store/record/cluster/probation.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -51,6 +52,8 @@ struct blx__health_facts blx__health_facts_of(const struct blx__host *info)
 {
 	return (struct blx__health_facts){.member = info->member,
 		.lease = info->lease,
+		.lease_lapses = info->lease_lapses,
+		.probation = info->probation,
 		.status = info->status,
 		.health = info->health,
 		.lease_fault_sum = sum_of(info->lease_fault),
@@ -82,8 +85,9 @@ static bool change_facts(const struct blx__health_limits *limits,
 	if (facts->gone) { /* nothing is placed there */
 		POST(facts->status == BLX_HOST_FAILED);
 	}
-	return old.health != facts->health || old.status != facts->status ||
-	       old.gone != facts->gone || old.lease_fault_sum != facts->lease_fault_sum ||
+	return heard->probation.is_due || old.health != facts->health ||
+	       old.status != facts->status || old.gone != facts->gone ||
+	       old.lease_fault_sum != facts->lease_fault_sum ||
 	       old.unconfirmed != facts->unconfirmed || old.lagging_group != facts->lagging_group;
 }
 
@@ -102,6 +106,19 @@ static void forget_settings(struct blx__host *info)
 	info->labels_count = 0;
 	info->taints_count = 0;
 	info->fixed_count = 0;
+}
+
+static void change_probation(const struct blx__probation_step *step, struct blx__host *info)
+{
+	info->probation = step->state;
+	if (step->lapse != NULL || step->state == BLX__PROBATION_NONE) {
+		memset(info->probation_cause, 0, sizeof info->probation_cause);
+	}
+	if (step->lapse != NULL) {
+		info->lease_lapses++;
+		(void)snprintf(
+			info->probation_cause, sizeof info->probation_cause, "%s", step->lapse);
+	}
 }
 
 bool blx__health_change(const struct blx__health_limits *limits,
@@ -127,6 +144,9 @@ bool blx__health_change(const struct blx__health_limits *limits,
 	info->lagging_group = facts.lagging_group;
 	memset(info->lease_fault, 0, sizeof info->lease_fault);
 	(void)snprintf(info->lease_fault, sizeof info->lease_fault, "%s", fault_of(heard, &facts));
+	if (heard->probation.is_due) {
+		change_probation(&heard->probation, info);
+	}
 	if (!heard->never && heard_s > info->last_heartbeat) {
 		info->last_heartbeat = heard_s;
 	}

@@ -27,6 +27,13 @@ enum blx__attested {
 	BLX__ATTESTED_NO
 };
 
+/* A change of the node's probation (probation.h). */
+struct blx__probation_step {
+	bool is_due;       /* false: the record keeps its probation */
+	int state;         /* enum blx__probation */
+	const char *lapse; /* the cause of a lapse that is to be counted; NULL: none */
+};
+
 /* What the leader knows of a node now. */
 struct blx__node_heard {
 	bool gone;  /* its member is no longer in the cluster */
@@ -37,6 +44,7 @@ struct blx__node_heard {
 	bool may_write_fault;    /* the cluster version has that field */
 	enum blx__attested attested;
 	unsigned lagging_group; /* for BLX__ATTESTED_NO; 0: no group of sharded services */
+	struct blx__probation_step probation;
 };
 
 /* The lease_fault of a silent host, and of one that has not told the leader a cause. */
@@ -47,8 +55,10 @@ struct blx__node_heard {
 struct blx__health_facts {
 	int64_t member;
 	int64_t lease;
+	int64_t lease_lapses;
 	int status;
 	int health;
+	int probation;
 	uint32_t lease_fault_sum; /* a checksum of that string; 0: it is empty */
 	unsigned lagging_group;
 	bool unconfirmed;

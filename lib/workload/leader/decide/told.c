@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "store/kv/path.h"
+#include "store/record/cluster/probation.h"
 #include "store/record/service/data.h"
 #include "store/record/deployment/deployment.h"
 #include "store/record/table/fields.h"
@@ -106,6 +107,14 @@ static bool tell_node(
 	}
 	if (!pair->was) {
 		return tell(pair, "node %s is new", pair->name);
+	}
+	if (blx__is_on_probation(before->probation) != blx__is_on_probation(now->probation)) {
+		return blx__is_on_probation(now->probation)
+			       ? tell(pair,
+					 "node %s is on probation, as it has lost its lease again: "
+					 "%s",
+					 pair->name, now->probation_cause)
+			       : tell(pair, "node %s is no longer on probation", pair->name);
 	}
 	if (before->health != now->health) {
 		return tell_health(pair, before->health, now);

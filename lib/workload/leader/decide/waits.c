@@ -26,6 +26,8 @@ static const struct {
 	[BLX__WAIT_MIGRATE_AGAIN] = {BLX__SCENE_MIGRATED, false, "migrate-again"},
 	[BLX__WAIT_FENCE_ORDER] = {BLX__SCENE_NODES, true, "fence-order"},
 	[BLX__WAIT_FIRST_RENEWAL] = {BLX__SCENE_NODES, false, NULL},
+	[BLX__WAIT_RETURN] = {BLX__SCENE_NODES, true, NULL},
+	[BLX__WAIT_STABLE] = {BLX__SCENE_NODES, true, "stable"},
 };
 
 bool blx__wait_kind_has_revision(enum blx__wait_kind kind)

@@ -25,6 +25,8 @@ enum blx__wait_kind {
 	BLX__WAIT_MIGRATE_AGAIN, /* a failed migration delays the next one */
 	BLX__WAIT_FENCE_ORDER,   /* a node's fence agent answers; cause: the order */
 	BLX__WAIT_FIRST_RENEWAL, /* a node's host renews its lease */
+	BLX__WAIT_RETURN, /* it does so after a lapse; cause: the count of lapses, like the next */
+	BLX__WAIT_STABLE, /* it keeps its lease from then on (probation.h) */
 	BLX__WAIT_KINDS
 };
 

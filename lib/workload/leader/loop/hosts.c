@@ -5,12 +5,14 @@
 #include "cluster/group/group.h"
 #include "cluster/group/leader_time.h"
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "workload/host/decide/lease_fault.h"
 #include "workload/leader/decide/boot.h"
 #include "store/machine/region/region.h"
 #include "store/record/cluster/fence_agent.h"
+#include "store/record/cluster/probation.h"
 #include "store/record/table/names.h"
 
 #include <inttypes.h>
@@ -47,6 +49,7 @@ static void follow(struct blx__hosts *hosts)
 	memset(&hosts->needed, UINT8_MAX, sizeof hosts->needed); /* until the next tick */
 	for (i = 0; i < hosts->count; i++) {
 		hosts->list[i].kept_ns = 0;
+		hosts->list[i].lapsed_ns = 0;
 		hosts->list[i].attester = (struct blx__attester){.has_attested = false};
 		if (hosts->list[i].taking > 0) {
 			hosts->list[left++] = hosts->list[i];
@@ -80,6 +83,13 @@ uint64_t blx__hosts_kept_ns(struct blx__hosts *hosts, const char *name)
 	const struct blx__host_kept *host = host_of(hosts, name, false);
 
 	return host != NULL ? host->kept_ns : 0;
+}
+
+uint64_t blx__hosts_lapsed_ns(struct blx__hosts *hosts, const char *name)
+{
+	const struct blx__host_kept *host = host_of(hosts, name, false);
+
+	return host != NULL ? host->lapsed_ns : 0;
 }
 
 const char *blx__hosts_lease_fault(struct blx__hosts *hosts, const char *name)
@@ -235,6 +245,7 @@ struct body {
 	char fault[BLX__LEASE_FAULT_SIZE];
 	bool keeps_fault;
 	bool is_only_status;
+	bool is_after_lapse;
 	int64_t boot; /* 0: the request names none */
 	bool attests;
 	struct blx__attestation attestation;
@@ -253,13 +264,14 @@ static bool tail_decode(struct blx__reader *reader, struct body *body)
 
 	body->keeps_fault = false;
 	body->is_only_status = flags == BLX__KEEP_ONLY_STATUS;
+	body->is_after_lapse = flags == BLX__KEEP_AFTER_LAPSE;
 	body->boot = (int64_t)blx__get_u64(reader);
 	body->attests = blx__reader_left(reader) > 0;
 	if (body->attests) {
 		group_set_decode(reader, &body->attestation.covered);
 		group_set_decode(reader, &body->attestation.led);
 	}
-	return flags <= BLX__KEEP_ONLY_STATUS && body->boot > 0 && body->boot <= BOOT_MAX;
+	return flags <= BLX__KEEP_AFTER_LAPSE && body->boot > 0 && body->boot <= BOOT_MAX;
 }
 
 static bool body_decode(const struct blx__request *request, struct body *ret_body)
@@ -302,6 +314,7 @@ struct standing {
 	 * is being powered off may only report that it is halted. */
 	bool is_known;
 	bool is_other_boot; /* the lease belongs to another boot */
+	bool is_fencing;    /* by its probation */
 	int64_t lease_ms;
 };
 
@@ -321,6 +334,9 @@ static struct standing standing_of(struct blx__group *group, const struct body *
 			    blx__group_member_id(group, body->name) == body->id &&
 			    (body->halted_in != 0 || !blx__fencing_bars_lease(&info->fencing)),
 		.is_other_boot = boot != 0 && boot != body->boot,
+		.is_fencing = info->probation == BLX__PROBATION_FENCING &&
+			      blx__setting_of(blx__group_inside(group).tree,
+				      BLX__SETTING_VERSION) >= BLX__FORMAT_HOST_PROBATION,
 		.lease_ms = info->lease > 0 ? info->lease : BLX__LEASE_MAX_MS};
 }
 
@@ -376,6 +392,23 @@ static void refuse_boot(struct blx__hosts *hosts, struct blx__host_kept *host,
 		body->name);
 }
 
+/* A pass may miss a short lapse, and only the host knows when a renewal has taken effect. */
+static void note_renewal(struct blx__hosts *hosts, struct blx__host_kept *host,
+	const struct body *body, const struct standing *standing)
+{
+	uint64_t now = blx__leader_time_ns(hosts->group);
+
+	INVARIANT(host->kept_ns <= now);
+	if (body->is_after_lapse ||
+		(host->kept_ns != 0 &&
+			now - host->kept_ns >= (uint64_t)standing->lease_ms * BLX__NS_PER_MS)) {
+		host->lapsed_ns = now;
+		hosts->has_news = true;
+	}
+	host->kept_ns = now;
+	host->waiting_boot = 0;
+}
+
 void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
 {
 	struct blx__group *group = hosts->group;
@@ -410,24 +443,23 @@ void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
 		refuse_boot(hosts, host, &body, request);
 		return;
 	}
-	if (host == NULL || host->taking > 0 ||
+	if (host == NULL || host->taking > 0 || standing.is_fencing ||
 		host->settled > blx__raft_applied(blx__group_raft(group))) {
 		blx__log(BLX__LOG_DEBUG, "hosts", "%s: refused to renew the host lease of %s: %s",
 			blx__group_own_name(group), name,
 			!standing.is_known ? "it is not a node, was declared dead or is fenced"
 			: host == NULL     ? "there are too many hosts"
-			: host->taking > 0 ? "a service is being taken from it"
-					   : "a service may still be taken from it");
+			: host->taking > 0 || standing.is_fencing
+				? "a service is being taken from it"
+				: "a service may still be taken from it");
 		blx__request_fail(request, BLX_EBUSY,
 			"renew the host lease of %s: its services are being moved to other nodes, "
 			"or it was declared dead",
 			name);
 		return;
 	}
-	INVARIANT(host->kept_ns <= blx__leader_time_ns(group));
-	host->kept_ns = blx__leader_time_ns(group);
+	note_renewal(hosts, host, &body, &standing);
 	(void)blx__checkpoints_clear(group, BLX__CHECKPOINT_HOST, name); /* the answer asks again */
-	host->waiting_boot = 0;
 	blx__group_read(group, request);
 }
 

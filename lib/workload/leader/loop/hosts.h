@@ -19,6 +19,8 @@
  *     would have a lease with an outdated state.
  *   - A renewal is refused while a fence agent may cut the power, and until the host has said
  *     that it is back (record/cluster/fence_agent.h).
+ *   - A renewal is refused while the node's probation is Fencing (decide/probation.h). That only
+ *     lets a fence end.
  *   - A renewal is granted only to the boot that the node's record names (host/run/boot.h).
  *   - The answer names the revision that the host's own replica must have reached.
  *   - Only a primary answers renewals. The hosts of any other cluster send the same request to
@@ -49,7 +51,8 @@
 struct blx__host_kept {
 	char name[BLX_NAME_SIZE];
 	uint64_t kept_ns; /* when the last renewal arrived, in leader time; 0: none in this term */
-	unsigned taking;  /* transactions in flight that take something from the host */
+	uint64_t lapsed_ns; /* when a renewal last showed an earlier lapse, likewise */
+	unsigned taking;    /* transactions in flight that take something from the host */
 	uint64_t halted_in; /* the generation in which the host has reported; 0: none */
 	/* The lease that must expire before that report counts, in ms. 0: its boot has reported. */
 	int64_t halted_lease_ms;
@@ -71,6 +74,8 @@ struct blx__service_groups {
 
 /* In the flags of a BLX__OP_HOST_KEEP. */
 #define BLX__KEEP_ONLY_STATUS 1
+/* In place of it, from cluster version 7 on: the host's last lease came after a lapse. */
+#define BLX__KEEP_AFTER_LAPSE 2
 
 struct blx__hosts {
 	struct blx__group *group; /* borrowed */
@@ -91,6 +96,10 @@ void blx__hosts_init(struct blx__hosts *hosts, struct blx__group *group);
 
 /* Returns when this leader last renewed the host's lease, in leader time. 0: not yet. */
 uint64_t blx__hosts_kept_ns(struct blx__hosts *hosts, const char *name);
+
+/* Returns when this leader last learned that the host's lease had lapsed before a renewal, in
+ * leader time. 0: not in this term. */
+uint64_t blx__hosts_lapsed_ns(struct blx__hosts *hosts, const char *name);
 
 /* Returns why the host has said lately that it cannot use a lease. NULL: it has not. The string is
  * borrowed until the next call for these hosts. */

@@ -10,6 +10,7 @@
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/attested.h"
 #include "workload/leader/decide/health.h"
+#include "workload/leader/decide/probation.h"
 #include "store/kv/path.h"
 #include "store/kv/txn_child.h"
 #include "store/record/table/fields.h"
@@ -33,6 +34,10 @@
 #define VISIT_NS    UINT64_C(2000)
 /* A run that comes soon checks the health of at least this many nodes. */
 #define NODES_MIN 1024
+/* A gap in leader time excuses lapses for this multiple of its length, but at most for that many
+ * leases. Leases outlast a shorter gap than half their length. */
+#define GRACE_GAPS   4
+#define GRACE_LEASES 2
 
 static bool has_member(const char *name, void *data)
 {
@@ -195,6 +200,62 @@ static int64_t kept_ago_ns(const char *name, void *data)
 	return age_of(reconcile, blx__reconcile_unrenewed_since(reconcile, name));
 }
 
+/* ---- probation ------------------------------------------------------------------- */
+
+static void limit_grace(struct blx__reconcile *reconcile, uint64_t lease_ns)
+{
+	uint64_t max_ns = reconcile->ticked_leader_ns + GRACE_LEASES * lease_ns;
+
+	reconcile->grace_ns = reconcile->grace_ns < max_ns ? reconcile->grace_ns : max_ns;
+}
+
+/* All hosts lose their leases while the cluster has no leader, and tell the next one. */
+static void follow_gaps(struct blx__reconcile *reconcile, uint64_t now)
+{
+	uint64_t leader_ns = reconcile->ops->leader_ns(reconcile->data);
+	int64_t gap_ns = (int64_t)(now - reconcile->ticked_ns) -
+			 (int64_t)(leader_ns - reconcile->ticked_leader_ns);
+
+	if (reconcile->started_ns == 0) {
+		reconcile->started_ns = leader_ns;
+	} else if (gap_ns > 0) {
+		reconcile->grace_ns =
+			(reconcile->grace_ns > leader_ns ? reconcile->grace_ns : leader_ns) +
+			GRACE_GAPS * (uint64_t)gap_ns;
+	}
+	reconcile->ticked_ns = now;
+	reconcile->ticked_leader_ns = leader_ns;
+	limit_grace(reconcile, BLX__LEASE_MAX_MS * BLX__NS_PER_MS);
+}
+
+/* A member that has just started cannot know whether an outage came before. A node that is not
+ * Healthy has a lease_fault until a new leader renews its lease, which is no sign of a lapse. */
+static struct blx__probation_step judge_probation(struct blx__reconcile *reconcile,
+	const struct blx__scene_node *node, const struct blx__node_heard *heard)
+{
+	const struct blx__reconcile_ops *ops = reconcile->ops;
+	struct blx__lease_history history = {
+		.grace_ns = (int64_t)reconcile->started_ns + node->lease_ms * BLX__NS_PER_MS};
+
+	if ((int64_t)reconcile->grace_ns > history.grace_ns) {
+		history.grace_ns = (int64_t)reconcile->grace_ns;
+	}
+	if (heard->lease_fault != NULL &&
+		((ops->lease_fault != NULL &&
+			 ops->lease_fault(node->name, reconcile->data) != NULL) ||
+			blx__reconcile_awaited_ns(reconcile, node) >=
+				node->lease_ms * BLX__NS_PER_MS)) {
+		history.fault = heard->lease_fault;
+	}
+	if (has_renewed(reconcile, node->name)) {
+		history.renewed_ns = (int64_t)ops->kept_ns(node->name, reconcile->data);
+	}
+	if (ops->lapsed_ns != NULL) {
+		history.lapsed_ns = (int64_t)ops->lapsed_ns(node->name, reconcile->data);
+	}
+	return blx__probation_judge(&reconcile->scene, node, &history);
+}
+
 /* ---- nodes ---------------------------------------------------------------------- */
 
 /* Replaces the record that was read. The report on units ends with its member, because a new member
@@ -333,11 +394,13 @@ static void look_at_nodes(struct blx__reconcile *reconcile, uint64_t passed_ns)
 {
 	const struct blx__scene *scene = &reconcile->scene;
 	uint64_t version = blx__setting_of(scene->tree, BLX__SETTING_VERSION);
-	uint64_t failover_ns = blx__failover_times_of(scene->tree).failover_ns;
+	struct blx__failover_times times = blx__failover_times_of(scene->tree);
+	uint64_t failover_ns = times.failover_ns;
 	size_t count = scene->nodes_count;
 
 	PRE(reconcile->term != 0);
 
+	limit_grace(reconcile, times.lease_ns);
 	reconcile->pause_ns = 0;
 	if (passed_ns < LOOK_NS) {
 		count = NODES_MIN + (size_t)(count * passed_ns / LOOK_NS);
@@ -361,6 +424,9 @@ static void look_at_nodes(struct blx__reconcile *reconcile, uint64_t passed_ns)
 		heard.may_write_fault = version >= BLX__FORMAT_FITNESS;
 		if (version >= BLX__FORMAT_ATTESTATIONS) {
 			judge_attestation(reconcile, node, &heard);
+		}
+		if (version >= BLX__FORMAT_HOST_PROBATION) {
+			heard.probation = judge_probation(reconcile, node, &heard);
 		}
 		reconcile->next_node = i + 1;
 		if (blx__health_is_due(&scene->limits, &heard, &node->facts)) {
@@ -530,6 +596,7 @@ void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
 	struct blx__image *image;
 	uint64_t passed_ns;
 
+	follow_gaps(reconcile, now);
 	if (term != reconcile->term) {
 		change_role(reconcile, term);
 		reconcile->looked_ns = now;

@@ -46,6 +46,9 @@ struct blx__reconcile_ops {
 	uint64_t (*member)(const char *name, uint64_t *ret_heard_ns, void *data);
 	/* Returns when this leader last renewed the host's lease, in leader time. 0: not yet. */
 	uint64_t (*kept_ns)(const char *name, void *data);
+	/* Returns when this leader last learned of a lapse of that lease which had ended, likewise.
+	 * The function may be NULL. */
+	uint64_t (*lapsed_ns)(const char *name, void *data);
 	/* Returns why the host says that it cannot use a lease; NULL: it does not say so. The
 	 * function may be NULL. */
 	const char *(*lease_fault)(const char *name, void *data);
@@ -89,6 +92,12 @@ struct blx__reconcile {
 	uint64_t elected_term;
 	uint64_t elected_ns;
 	uint64_t remote_ns;
+	/* The last tick by both clocks, and the leader time until which no lapse of a lease counts.
+	 */
+	uint64_t ticked_ns;
+	uint64_t ticked_leader_ns;
+	uint64_t grace_ns;
+	uint64_t started_ns; /* the leader time of the first tick */
 	uint64_t looked_ns;
 	uint64_t pause_ns;  /* from then to the next run, without a change; 0: the default */
 	bool is_prepared;   /* the scene has read most records, in this term */

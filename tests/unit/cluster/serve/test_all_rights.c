@@ -143,7 +143,8 @@ Test(all_rights, each_field_of_a_node_has_a_decision)
 		"lease_epoch "
 		"fenced_stop shutting_down drivers drivers_only lease_fault copy_data "
 		"lagging_group "
-		"unconfirmed lease_boot drain_result drain_cause former_units_off");
+		"unconfirmed lease_boot drain_result drain_cause former_units_off "
+		"probation probation_cause lease_lapses");
 }
 
 /* Without replace_disks, a copy overwrites only what an earlier copy has left. */

@@ -367,8 +367,27 @@ Test(hosts, a_status_renews_nothing_and_only_the_boot_in_the_record_attests, .in
 	world.attests = false;
 	cr_assert(asks("h"));
 	cr_assert_not(blx__hosts_attester(&world.hosts, "h").has_attested, "a bare renewal");
-	world.flags = 2;
+	world.flags = 3;
 	cr_assert_not(asks("h"), "malformed");
+}
+
+Test(hosts, a_renewal_shows_a_lapse_by_its_time_or_by_its_flag, .init = begin, .fini = end)
+{
+	world.boot = 7;
+	cr_assert(asks("h"));
+	world.now_ns += 5 * BLX__NS_PER_S - 1;
+	cr_assert(asks("h"));
+	cr_assert_eq(blx__hosts_lapsed_ns(&world.hosts, "h"), 0);
+	world.now_ns += 5 * BLX__NS_PER_S;
+	cr_assert(asks("h"));
+	cr_assert_eq(blx__hosts_lapsed_ns(&world.hosts, "h"), 1000 + world.now_ns);
+
+	world.now_ns++;
+	world.flags = BLX__KEEP_AFTER_LAPSE;
+	cr_assert(asks("h"));
+	cr_assert_eq(blx__hosts_lapsed_ns(&world.hosts, "h"), 1000 + world.now_ns);
+	world.term++;
+	cr_assert_eq(blx__hosts_lapsed_ns(&world.hosts, "h"), 0);
 }
 
 Test(hosts, a_boot_that_no_record_can_name_is_malformed, .init = begin, .fini = end)

@@ -9,6 +9,7 @@
 #include "workload/leader/decide/colocation/members.h"
 #include "workload/leader/decide/gates.h"
 #include "workload/leader/decide/place/data.h"
+#include "workload/leader/decide/probation.h"
 #include "workload/leader/decide/place/program.h"
 #include "placement/place.h"
 #include "store/record/service/address.h"
@@ -181,7 +182,7 @@ static bool choose(struct placing *placing)
 			return found;
 		}
 	}
-	if (has_last && avoid == NULL &&
+	if (has_last && avoid == NULL && !blx__scene_is_on_probation(placing->scene, last) &&
 		fits(placing, (struct blx__colocation_fit){.only = last, .with_stopped = true})) {
 		return true;
 	}

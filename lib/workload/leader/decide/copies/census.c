@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "placement/place.h"
+#include "store/record/cluster/probation.h"
 #include "store/record/input/kept_all.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/service/ports.h"
@@ -80,6 +81,17 @@ static void note_faults(struct blx__copies *copies, size_t node)
 		lacks[BLX__TARGET] =
 			lacks[BLX__TARGET] != 0 ? lacks[BLX__TARGET] : lacks[BLX__STABLE];
 		lacks[BLX__STABLE] = lacks[BLX__TARGET];
+	}
+}
+
+/* A node on probation counts as failed for each version, so that it is chosen last. */
+static void note_probation(struct blx__copies *copies)
+{
+	for (size_t i = 0; i < copies->model->nodes_count; i++) {
+		for (int role = 0; role < BLX__TEMPLATE_ROLES; role++) {
+			copies->nodes[i].has_failed[role] |=
+				blx__is_on_probation(copies->model->nodes[i].probation);
+		}
 	}
 }
 
@@ -349,6 +361,7 @@ bool blx__copies_take_census(struct blx__copies *copies)
 	}
 	if (ok) {
 		blx__preflights_read(copies);
+		note_probation(copies);
 	}
 	for (size_t i = 0; ok && i < copies->count; i++) {
 		ok = locate(copies, &copies->list[i]);

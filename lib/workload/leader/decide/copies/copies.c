@@ -255,6 +255,7 @@ static void run_copies(struct blx__copies *copies)
 		scale_down(copies);
 	}
 	blx__failures_leave(copies);
+	blx__flapping_leave(copies);
 	evacuate(copies);
 	blx__rollout_continue(copies);
 	if (!record->is_on_each_node && copies->state == BLX__ROLLOUT_STEADY &&

@@ -12,6 +12,7 @@
  *	states.c       the table of states: which version a copy gets, and which copy goes first
  *	copies.c       how many copies there are, and where
  *	failures.c     the nodes on which a version keeps failing
+ *	flapping.c     the copies on a node that keeps losing its lease
  *	rollout.c      the replacement of old copies, and whether a version has succeeded
  *	reach.c        whether a version has lost a port that clients used
  *	inputs.c       which secrets and files a version has, and whether a put needs a new one
@@ -90,7 +91,7 @@ struct blx__copies_node {
 	unsigned zone_copies;                 /* of that first node: the copies in the whole zone */
 	const struct blx__unit_row *cause;    /* borrowed; a row behind the next; NULL: none */
 	int lacks_unit[BLX__TEMPLATE_ROLES];  /* enum blx__unit_fault */
-	bool has_failed[BLX__TEMPLATE_ROLES]; /* the version's record says so */
+	bool has_failed[BLX__TEMPLATE_ROLES]; /* by the version's record, or by probation */
 	bool has_unhealthy[BLX__TEMPLATE_ROLES]; /* among its staying copies */
 	bool is_unchecked;                       /* its host has yet to check the target */
 };
@@ -325,6 +326,11 @@ bool blx__failures_note(struct blx__copies *copies);
 
 /* Replaces failing copies, and those on a host with a dead link, if another node fits. */
 void blx__failures_leave(struct blx__copies *copies);
+
+/* ---- flapping.c ---- */
+
+/* Replaces the copies on flapping nodes, if a node fits on which nothing has failed. */
+void blx__flapping_leave(struct blx__copies *copies);
 
 /* ---- rollout.c ---- */
 

@@ -11,6 +11,7 @@
 #include "workload/leader/decide/colocation/members.h"
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/gates.h"
+#include "workload/leader/decide/probation.h"
 #include "workload/leader/decide/stay.h"
 #include "workload/leader/decide/service/situation.h"
 #include "placement/order.h"
@@ -95,7 +96,8 @@ static bool choose_last_host(const struct blx__hand *hand, const struct blx__sce
 	char last[BLX_NAME_SIZE];
 
 	if (!blx__scene_last_host(service, last) || hand->service->prefer[0] != '\0' ||
-		blx__scene_fails_too_often(service) || blx__hand_reasons(hand, last) != 0) {
+		blx__scene_fails_too_often(service) || blx__hand_reasons(hand, last) != 0 ||
+		blx__scene_is_on_probation(hand->scene, last)) {
 		return false;
 	}
 	memcpy(ret_node, last, BLX_NAME_SIZE);

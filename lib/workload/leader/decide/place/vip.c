@@ -2,6 +2,7 @@
 #include "workload/leader/decide/place/vip.h"
 
 #include "core/base/assert.h"
+#include "store/record/cluster/probation.h"
 #include "store/record/deployment/vip.h"
 #include "workload/leader/decide/scene/scene_index.h"
 
@@ -16,6 +17,7 @@ enum grade {
 	NO_COPY,
 	NOT_READY, /* also any node that cannot get the address */
 	LAST_RESORT,
+	ON_PROBATION,
 	READY
 };
 
@@ -122,6 +124,15 @@ static bool comes_first(const char *a, const char *b, const char *last)
 	return a_follows != (strcmp(b, last) > 0) ? a_follows : strcmp(a, b) < 0;
 }
 
+/* The node has a ready copy. */
+static enum grade grade_of_candidate(const struct blx__scene_node *node)
+{
+	if (node->draining || node->health != BLX_HEALTH_HEALTHY) {
+		return LAST_RESORT;
+	}
+	return blx__is_on_probation(node->facts.probation) ? ON_PROBATION : READY;
+}
+
 static struct choice choose(
 	const struct blx__scene *scene, const struct blx__scene_service *vip, const char *avoid)
 {
@@ -142,7 +153,7 @@ static struct choice choose(
 			continue;
 		}
 		refusal = refusal_of(scene, vip, node, buffer);
-		grade = node->draining || node->health != BLX_HEALTH_HEALTHY ? LAST_RESORT : READY;
+		grade = grade_of_candidate(node);
 		if (refusal != NULL) {
 			choice.refused_node = node->name;
 			(void)snprintf(choice.refusal, sizeof choice.refusal, "%s", refusal);

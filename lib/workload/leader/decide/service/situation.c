@@ -9,6 +9,7 @@
 #include "workload/leader/decide/place/data.h"
 #include "workload/leader/decide/place/program.h"
 #include "workload/leader/decide/place/vip.h"
+#include "workload/leader/decide/probation.h"
 #include "workload/leader/decide/scene/scene_index.h"
 #include "workload/leader/decide/stay.h"
 #include "workload/leader/decide/stop_order.h"
@@ -86,6 +87,14 @@ static int classify_owner(struct query *query)
 	}
 	if (node->shutting_down) {
 		return BLX__OWNER_IS_SHUTDOWN;
+	}
+	if (blx__is_flapping(node->facts.probation) && blx__probation_may_move(service)) {
+		if (!query->is_final) {
+			return OPEN;
+		}
+		if (blx__probation_has_target(query->scene, service)) {
+			return BLX__OWNER_IS_FLAPPING;
+		}
 	}
 	if (!node->draining) {
 		return node->is_steady && strcmp(service->seen_node, service->owner) == 0

@@ -31,13 +31,15 @@
 
 #define DEADLINE_TEXT                                                                              \
 	"the deadline of the node's drain has passed: stopped, waiting for another node"
+#define PROBATION_TEXT "its host keeps losing its lease: moving to another node"
 
 /* clang-format off */
 #define MANAGED    WANTED(RUN, STOP)
 #define UNMANAGED  RECORD(SOUND), WANTED(NOTHING)
 #define TO_RUN     RECORD(SOUND), WANTED(RUN)
 #define TO_STOP    RECORD(SOUND), WANTED(STOP)
-#define OWNED      OWNER(SHUTDOWN, OVERDUE, DRAINING, UNSTEADY, STEADY)
+#define OWNED      OWNER(SHUTDOWN, FLAPPING, OVERDUE, DRAINING, UNSTEADY, STEADY)
+#define NOT_OVERDUE OWNER(SHUTDOWN, FLAPPING, DRAINING, UNSTEADY, STEADY)
 #define HELD       HOLDER(LIVE, LEASELESS, UNGUARDED, FENCED, WAIVED, FORMER, SILENT)
 #define UNOWNED    RECORD(SOUND), MANAGED, OWNER(NONE)
 #define UNCLEAR    HOLDER(WAIVED, FORMER, SILENT, STOPPING)
@@ -133,7 +135,10 @@ const struct blx__service_rule blx__service_rules[] = {
 
 	/* == The service is to run, and its owner is lost */
 	/* The owner keeps the service if it returns in time. */
-	{{ORDINARY, OWNED, HOLDER(SILENT)}, WAIT(FENCE)},
+	{{ORDINARY, OWNER(SHUTDOWN, OVERDUE, DRAINING, UNSTEADY, STEADY), HOLDER(SILENT)},
+		WAIT(FENCE)},
+	/* This owner does not get it back. The fence goes on. */
+	{{ORDINARY, OWNER(FLAPPING), HOLDER(SILENT)}, REVOKE(NODE_DRAINED, PROBATION_TEXT)},
 	/* No time proves that it has stopped. */
 	{{ORDINARY, OWNED, HOLDER(WAIVED)}, WAIT(CONFIRMATION)},
 	/* The record may be older than the last start. */
@@ -148,15 +153,15 @@ const struct blx__service_rule blx__service_rules[] = {
 	{{ORDINARY, OWNER(OVERDUE), HOLDER(LEASELESS), ELSEWHERE(NO)},
 		REVOKE(NODE_DRAINED, DEADLINE_TEXT)},
 	/* The operator has asked for this restart. */
-	{{ORDINARY, OWNER(SHUTDOWN, DRAINING, UNSTEADY, STEADY), HOLDER(LEASELESS), ELSEWHERE(NO),
-	  DEMAND(TIMEOUT)}, DO(AGREE)},
+	{{ORDINARY, NOT_OVERDUE, HOLDER(LEASELESS), ELSEWHERE(NO), DEMAND(TIMEOUT)}, DO(AGREE)},
 	/* It may still answer there. A deployment replaces its copy. */
-	{{ORDINARY, OWNER(SHUTDOWN, DRAINING, UNSTEADY, STEADY), HOLDER(LEASELESS), ELSEWHERE(NO),
-	  NO_TIMEOUT}, WAIT(LEASE)},
+	{{ORDINARY, NOT_OVERDUE, HOLDER(LEASELESS), ELSEWHERE(NO), NO_TIMEOUT}, WAIT(LEASE)},
 
 	/* == The service is to run, and must leave its live owner */
 	/* The host keeps the order of the stops. */
 	{{ALIVE, OWNER(SHUTDOWN)}, REVOKE(NODE_DRAINED, "its host shuts down")},
+	/* Each lapse stops it or hides it from clients, and no single one leads to a failover. */
+	{{ALIVE, OWNER(FLAPPING)}, REVOKE(NODE_DRAINED, PROBATION_TEXT)},
 	/* Clients must reach a ready copy. */
 	{{ALIVE, STAYING_UP, TROUBLE(OUTRANKED)}, REVOKE(NONE, NULL)},
 	/* The host may be the cause. */

@@ -41,6 +41,10 @@ enum blx__wanted {
 enum blx__owner_state {
 	BLX__OWNER_IS_NONE,     /* no node has it */
 	BLX__OWNER_IS_SHUTDOWN, /* its host shuts down */
+	BLX__OWNER_IS_FLAPPING, /* it is on probation, and has just lost its lease again. The
+				 * service fits on a node without probation, and neither it nor one
+				 * of its colocation is a job, a copy or unguarded, stays, or is in
+				 * maintenance */
 	BLX__OWNER_IS_OVERDUE,  /* it is drained, the drain's deadline has passed, and no service
 				 * there that is "after" this one has yet to leave */
 	BLX__OWNER_IS_DRAINING, /* it is drained */

@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/leader/decide/probation.h"
+
+#include "core/base/assert.h"
+#include "core/base/time.h"
+#include "workload/leader/decide/colocation/members.h"
+#include "workload/leader/decide/scene/scene_index.h"
+#include "workload/leader/decide/stay.h"
+
+#include <string.h>
+
+/* ---- services -------------------------------------------------------------------- */
+
+bool blx__scene_is_on_probation(const struct blx__scene *scene, const char *name)
+{
+	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
+
+	return node != NULL && blx__is_on_probation(node->facts.probation);
+}
+
+/* A deployment replaces its copies itself (copies/flapping.c). */
+bool blx__probation_may_move(const struct blx__scene_service *service)
+{
+	return !service->is_job && service->copy_digest == 0 && !service->is_suspended &&
+	       !service->is_unfenced && !blx__stay_awaits_host(service);
+}
+
+static bool has_fixed_partner(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	const struct blx__scene_service *other;
+
+	BLX__FOREACH_INDEXED (
+		other, scene, BLX__SERVICES_BY_COLOCATION, blx__index_key(service->colocation)) {
+		if (strcmp(other->colocation, service->colocation) == 0 &&
+			strcmp(other->owner, service->owner) == 0 &&
+			!blx__probation_may_move(other)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Placement ranks the nodes on probation last, so the best node tells. */
+bool blx__probation_has_target(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	char node[BLX_NAME_SIZE];
+
+	return !(blx__scene_is_colocated(scene, service) && has_fixed_partner(scene, service)) &&
+	       blx__choose_other(scene, service, node) && !blx__scene_is_on_probation(scene, node);
+}
+
+/* Returns whether a renewal would restart the fence of a service that has lost the node. A service
+ * that this pass has moved counts too, since its transaction may fail and others may follow it. */
+static bool holds_up_service(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	const struct blx__scene_service *service;
+
+	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, true) {
+		if (service->owner[0] == '\0' && !service->shared &&
+			service->wanted == BLX_SERVICE_RUNNING && !blx__scene_has_ended(service) &&
+			strcmp(service->seen_node, node->name) == 0 &&
+			!blx__stay_awaits_host(service) &&
+			((service->notes->moved && !service->is_foreign) ||
+				!blx__scene_is_fenced(scene, service, node->name))) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* ---- the waits -------------------------------------------------------------------- */
+
+static int64_t lease_ns_of(const struct blx__scene_node *node)
+{
+	return node->lease_ms * BLX__NS_PER_MS;
+}
+
+/* Its host lacks a lease on purpose. */
+static bool is_excused(const struct blx__scene_node *node)
+{
+	return node->shutting_down || node->maintenance || node->evicted || node->gone ||
+	       node->lease_ms == 0;
+}
+
+/* After a counted or excused lapse, BLX__WAIT_RETURN lasts until the host's next renewal, and
+ * BLX__WAIT_STABLE from then on. Returns the latter. NULL: it has not begun, or is not needed. */
+static const struct blx__leader_wait *follow_waits(struct blx__waits *waits,
+	const struct blx__scene_node *node, const struct blx__lease_history *history)
+{
+	uint64_t lapses = (uint64_t)node->facts.lease_lapses;
+	const struct blx__leader_wait *stable =
+		blx__waits_find(waits, BLX__WAIT_STABLE, node->name);
+	const struct blx__leader_wait *absence;
+	bool is_clean = node->facts.probation == BLX__PROBATION_NONE;
+
+	if (stable != NULL &&
+		(stable->cause != lapses || is_excused(node) ||
+			(is_clean && waits->now_ns - stable->since_ns >= 2 * lease_ns_of(node)))) {
+		blx__waits_end(waits, BLX__WAIT_STABLE, node->name);
+		stable = NULL;
+	}
+	if (is_excused(node) && node->lease_ms != 0) {
+		(void)blx__waits_begin(waits, BLX__WAIT_RETURN, node->name, lapses, 0);
+	} else if (stable == NULL && !is_clean) {
+		(void)blx__waits_elapsed(waits, BLX__WAIT_RETURN, node->name, lapses);
+	}
+	absence = blx__waits_find(waits, BLX__WAIT_RETURN, node->name);
+	if (absence != NULL && !is_excused(node) && history->renewed_ns > absence->since_ns) {
+		blx__waits_end(waits, BLX__WAIT_RETURN, node->name);
+		(void)blx__waits_elapsed(waits, BLX__WAIT_STABLE, node->name, lapses);
+		stable = blx__waits_find(waits, BLX__WAIT_STABLE, node->name);
+	}
+	return stable;
+}
+
+static bool is_stable(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	int64_t unit_ns = scene->limits.failed_ns > lease_ns_of(node) ? scene->limits.failed_ns
+								      : lease_ns_of(node);
+
+	return blx__waits_is_over(scene->waits, BLX__WAIT_STABLE, node->name,
+		(uint64_t)node->facts.lease_lapses, BLX__PROBATION_STABLE_FACTOR * unit_ns);
+}
+
+/* ---- lapses ----------------------------------------------------------------------- */
+
+/* Returns the cause of a lapse that is yet to be counted; NULL: there is none. One outage has many
+ * signs, so the next lapse is that of a lease that was granted after the last one. */
+static const char *find_new_lapse(const struct blx__waits *waits,
+	const struct blx__scene_node *node, const struct blx__lease_history *history,
+	const struct blx__leader_wait *stable)
+{
+	int64_t from_ns = history->grace_ns;
+
+	if (stable == NULL && (node->facts.probation != BLX__PROBATION_NONE ||
+				      blx__waits_find(waits, BLX__WAIT_RETURN, node->name))) {
+		return NULL;
+	}
+	if (stable != NULL && stable->since_ns + lease_ns_of(node) > from_ns) {
+		from_ns = stable->since_ns + lease_ns_of(node);
+	}
+	if (history->fault != NULL && waits->now_ns >= from_ns) {
+		return history->fault;
+	}
+	return history->lapsed_ns >= from_ns && history->lapsed_ns != 0 &&
+			       waits->now_ns - history->lapsed_ns < lease_ns_of(node)
+		       ? BLX__LEASE_RENEWED_LATE
+		       : NULL;
+}
+
+/* The host has had a whole lease to report the stops of the services that it has lost. A refusal
+ * would end a lease that it has, and with it the services that cannot leave. */
+static int escalate(const struct blx__scene *scene, const struct blx__scene_node *node,
+	const struct blx__lease_history *history)
+{
+	if (node->facts.probation == BLX__PROBATION_NONE) {
+		return BLX__PROBATION_WARNED;
+	}
+	return blx__is_on_probation(node->facts.probation) && history->fault != NULL &&
+			       holds_up_service(scene, node)
+		       ? BLX__PROBATION_FENCING
+		       : BLX__PROBATION_FLAPPING;
+}
+
+static int relax(const struct blx__scene *scene, const struct blx__scene_node *node,
+	const struct blx__lease_history *history, bool has_returned)
+{
+	int state = node->facts.probation;
+	bool has_lease = has_returned && history->fault == NULL && history->renewed_ns != 0;
+
+	if (state == BLX__PROBATION_NONE) {
+		return state;
+	}
+	if (state == BLX__PROBATION_FENCING) {
+		return holds_up_service(scene, node) ? state : BLX__PROBATION_FLAPPING;
+	}
+	if (has_returned && is_stable(scene, node) && has_lease) {
+		return BLX__PROBATION_NONE;
+	}
+	return state == BLX__PROBATION_FLAPPING && has_lease ? BLX__PROBATION_RECOVERING : state;
+}
+
+struct blx__probation_step blx__probation_judge(const struct blx__scene *scene,
+	const struct blx__scene_node *node, const struct blx__lease_history *history)
+{
+	const struct blx__leader_wait *stable = follow_waits(scene->waits, node, history);
+	struct blx__probation_step step = {.state = node->facts.probation};
+
+	PRE(!scene->share.is_remote); /* only the leader of the system group hears renewals */
+
+	if (node->gone || node->lease_ms == 0) {
+		step.state = BLX__PROBATION_NONE;
+	} else if (is_excused(node)) {
+		step.state = blx__is_flapping(step.state) ? BLX__PROBATION_RECOVERING : step.state;
+	} else {
+		step.lapse = find_new_lapse(scene->waits, node, history, stable);
+		step.state = step.lapse != NULL ? escalate(scene, node, history)
+						: relax(scene, node, history, stable != NULL);
+	}
+	step.is_due = step.lapse != NULL || step.state != node->facts.probation;
+	/* A single lapse costs nothing. */
+	POST(node->facts.probation != BLX__PROBATION_NONE || !blx__is_on_probation(step.state));
+	return step;
+}
