@@ -176,30 +176,24 @@ bool sim_liveness_is_set_up(struct sim_liveness *liveness, char *ret_why, size_t
 void sim_liveness_spend(struct sim_liveness *liveness, enum sim_violation violation,
 	struct sim_budget *budget, uint64_t amount, uint64_t limit, const char *format, ...)
 {
+	static const char *const names[SIM_VIOLATIONS] = {"no commit", "slow leader", "elections",
+		"falsely current", "falsely healthy", "falsely ready", "downtime", "restarts",
+		"dead lease", "lost lock", "lost watch"};
 	struct sim_world *world = liveness->cluster->world;
 	char faults[256];
 	char text[512];
 	va_list args;
-	int row;
 
 	budget->used += amount;
-	if (budget->used <= limit || budget->is_expected) {
+	if (budget->used <= limit) {
 		return;
 	}
 	va_start(args, format);
 	(void)vsnprintf(text, sizeof text, format, args);
 	va_end(args);
-	row = sim_expected_find(
-		violation, budget->blame | (liveness->gray.kinds & SIM_GRAY_OF_CORE));
-	if (row >= 0 && !liveness->cluster->plan->is_strict) {
-		sim_tell(world, NULL, "as expected, %s: %s", sim_violation_name(violation), text);
-		budget->is_expected = true;
-		liveness->counts.expected[row] = 1;
-		return;
-	}
 	sim_gray_format(liveness->gray.kinds, faults, sizeof faults);
 	sim_fail(world, "%s: %s; after %.1f s of %s, with a failover time of %.0f s",
-		sim_violation_name(violation), text, (double)liveness->core_ns / 1e9, faults,
+		names[violation], text, (double)liveness->core_ns / 1e9, faults,
 		(double)liveness->failover_ns / 1e9);
 }
 

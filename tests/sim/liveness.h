@@ -10,9 +10,9 @@
  *	liveness.c            the setup, the phase and its clock
  *	liveness_store.c      each group commits, under a leader that stays and has a sound disk
  *	liveness_status.c     no member is falsely reported as current or as healthy
- *	liveness_services.c   what may move answers, seldom restarts, and is ready only if it
- *answers liveness_leases.c     a dead holder loses its lease, and a live one keeps its lock and
- *watch liveness_expected.c   the violations that the product is known to have
+ *	liveness_services.c   what may move answers and seldom restarts; what is ready answers
+ *	liveness_leases.c     a dead holder loses its lease; a live one keeps its lock and watch
+ *	liveness_counts.c     the summary of a batch
  */
 #ifndef SIM_LIVENESS_H
 #define SIM_LIVENESS_H
@@ -36,8 +36,6 @@ enum sim_violation {
 	SIM_VIOLATIONS
 };
 
-#define SIM_EXPECTED_MAX 16
-
 /* Plain sums, for the summary of a batch. */
 struct sim_liveness_counts {
 	uint64_t phases;
@@ -47,14 +45,11 @@ struct sim_liveness_counts {
 	uint64_t leases;   /* of dead holders, that have ended in time */
 	uint64_t locks;    /* that were kept through a phase */
 	uint64_t faults[SIM_GRAY_KINDS];
-	uint64_t expected[SIM_EXPECTED_MAX]; /* runs, by row */
 };
 
 /* What has been used of a limit: a time, or a count. */
 struct sim_budget {
 	uint64_t used;
-	unsigned blame;   /* the kinds of the victims' faults that were involved */
-	bool is_expected; /* it is overdrawn, as expected */
 };
 
 /* A client of the core that writes to one group, and retries each write until it succeeds. */
@@ -92,7 +87,6 @@ struct sim_served {
 	unsigned needs;    /* the same, and all that these start after */
 	unsigned hosts;    /* a bit for each host on which it answers */
 	unsigned first_hosts;
-	unsigned blame; /* the faults of all hosts that have had it */
 	uint64_t answered_ns[SIM_HOSTS_MAX];
 	struct sim_budget downtime;
 	struct sim_budget restarts;
@@ -135,8 +129,7 @@ struct sim_liveness {
 	uint64_t set_up_ns; /* when the last step ended */
 	struct sim_gray gray;
 	uint64_t failover_ns;
-	unsigned elected_kinds; /* the faults of the victims that the system group has elected */
-	uint64_t core_ns;       /* the core time since the phase began */
+	uint64_t core_ns; /* the core time since the phase began */
 	struct sim_writer writers[SIM_GROUPS_MAX + 1];
 	struct sim_status_judge status;
 	struct sim_served subjects[SIM_UNITS];
@@ -167,8 +160,7 @@ static inline uint64_t sim_liveness_election_ns(const struct sim_liveness *liven
 	return liveness->cluster->plan->election_ms * SIM_MS;
 }
 
-/* Adds to the budget. Beyond the limit, the run fails with that message, unless the violation is
- * expected for a fault of the core, or for one that the budget blames. */
+/* Adds to the budget. Beyond the limit, the run fails with that message. */
 __attribute__((format(printf, 6, 7))) void sim_liveness_spend(struct sim_liveness *liveness,
 	enum sim_violation violation, struct sim_budget *budget, uint64_t amount, uint64_t limit,
 	const char *format, ...);
@@ -194,18 +186,7 @@ void sim_leases_begin(struct sim_liveness *liveness);
 void sim_leases_end(struct sim_liveness *liveness);
 void sim_leases_poll(struct sim_liveness *liveness, uint64_t step_ns);
 
-/* ---- liveness_expected.c -------------------------------------------------------- */
-
-const char *sim_violation_name(enum sim_violation violation);
-
-/* Returns the first row that expects the violation from one of these faults; -1: none. */
-int sim_expected_find(enum sim_violation violation, unsigned kinds);
-
-/* Lets the seed choose a row, and gives the plan the faults that should reach it. */
-void sim_expected_aim(struct sim_plan *plan);
-
-/* Returns the name of a row that no run has reached; NULL: none. */
-const char *sim_expected_missing(const struct sim_liveness_counts *counts);
+/* ---- liveness_counts.c ---------------------------------------------------------- */
 
 void sim_liveness_counts_add(
 	struct sim_liveness_counts *total, const struct sim_liveness_counts *run);

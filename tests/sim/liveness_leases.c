@@ -74,7 +74,6 @@ void sim_leases_poll(struct sim_liveness *liveness, uint64_t step_ns)
 		return;
 	}
 	if (judge->age.used < TTL_NS / 2 || is_listed(liveness, judge->id)) {
-		judge->age.blame = liveness->elected_kinds;
 		sim_liveness_spend(liveness, SIM_DEAD_LEASE, &judge->age, step_ns, AGE_NS,
 			"a lease of %llu s has lasted for %llu s without a renewal",
 			(ull)(TTL_NS / SIM_S), (ull)(AGE_NS / SIM_S));

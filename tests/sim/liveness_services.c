@@ -223,16 +223,6 @@ static bool is_owed(const struct sim_liveness *liveness, unsigned unit)
 	return is;
 }
 
-static unsigned blame_of(const struct sim_liveness *liveness, unsigned unit)
-{
-	unsigned blame = 0;
-
-	for (unsigned i = 0; i < SIM_UNITS; i++) {
-		blame |= (liveness->subjects[unit].needs >> i & 1) * liveness->subjects[i].blame;
-	}
-	return blame;
-}
-
 /* A host starts an enabled unit at each boot, until the cluster has given the unit a gate. */
 static unsigned find_foreign(const struct sim_liveness *liveness, unsigned unit)
 {
@@ -260,7 +250,6 @@ static void judge_subject(struct sim_liveness *liveness, unsigned unit, uint64_t
 	if ((started == 0 && count >= subject->wanted) || !is_owed(liveness, unit)) {
 		return;
 	}
-	subject->downtime.blame = subject->restarts.blame = blame_of(liveness, unit);
 	if (count < subject->wanted && count < count_fitting(liveness, unit)) {
 		sim_liveness_spend(liveness, SIM_DOWNTIME, &subject->downtime, step_ns, limit_ns,
 			"%s may move and fits a sound host, but has lacked an instance for %llu s",
@@ -294,7 +283,6 @@ static void judge_record(struct sim_liveness *liveness, const struct walk *walk,
 	if (owner == NULL) {
 		return;
 	}
-	subject->blame |= liveness->gray.kinds_of[owner->number];
 	silent_ns = liveness->core_ns - subject->answered_ns[owner->number];
 	if (subject->name[0] == '\0' || silent_ns <= report_ns(liveness) ||
 		blx__currency_is_outdated(blx__group_currency(member->node->group)) ||
@@ -303,7 +291,6 @@ static void judge_record(struct sim_liveness *liveness, const struct walk *walk,
 		blx__service_verdict(walk->service, &node, 0, NULL) != BLX_VERDICT_READY) {
 		return;
 	}
-	subject->ready.blame |= liveness->gray.kinds_of[owner->number];
 	sim_liveness_spend(liveness, SIM_FALSELY_READY, &subject->ready, step_ns, READY_NS,
 		"%s reports %s as ready on %s, where it has not answered for %llu ms", member->name,
 		walk->name, owner->name, (ull)(silent_ns / SIM_MS));

@@ -108,7 +108,6 @@ static void judge_healthy(struct sim_liveness *liveness, const struct sim_member
 	uint64_t bound_ns = sim_later_ns(liveness->gray.times.degraded_ns, LAG_NS) + SIM_REPORT_NS;
 
 	if (liveness->core_ns > liveness->status.due_ns[member->number] + bound_ns) {
-		budget->blame = liveness->elected_kinds;
 		sim_liveness_spend(liveness, SIM_FALSELY_HEALTHY, budget, ASK_NS, HEALTHY_NS,
 			"%s is reported as healthy, but has lacked an entry for %llu ms",
 			member->name,

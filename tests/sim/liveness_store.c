@@ -181,7 +181,6 @@ static void judge_leader(
 	}
 	if (term_of(leader, group) > writer->term) {
 		writer->term = term_of(leader, group);
-		liveness->elected_kinds |= group == BLX__SYSTEM_GROUP ? kinds : 0;
 		sim_liveness_spend(liveness, SIM_ELECTIONS, &writer->elections, 1,
 			elections_max(&liveness->gray), "%s is new leader number %llu of group %u",
 			leader->name, (ull)writer->elections.used + 1, group);

@@ -87,10 +87,6 @@ static void adjust_liveness(struct sim_plan *plan, const struct wanted *wanted)
 	plan->chaos_ns = wanted->chaos_ns != 0 ? wanted->chaos_ns : plan->chaos_ns;
 	plan->gray_faults = wanted->gray_faults;
 	plan->victim = wanted->victim;
-	plan->is_strict = wanted->is_strict;
-	if (wanted->aims_at_expected) {
-		sim_expected_aim(plan);
-	}
 }
 
 static void adjust(struct sim_plan *plan, void *data)
@@ -276,9 +272,7 @@ static void tell_failure(
 
 static const char *missing_of(const struct wanted *wanted)
 {
-	return wanted->aims_at_expected
-		       ? sim_expected_missing(&wanted->total.liveness)
-		       : sim_scenarios_missing(wanted->total.scenarios, wanted->scenario);
+	return sim_scenarios_missing(wanted->total.scenarios, wanted->scenario);
 }
 
 static bool on_outcome(const struct sim_plan *plan, const struct sim_outcome *outcome, void *data)

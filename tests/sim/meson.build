@@ -42,7 +42,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__gates_are_confirmed']
 # Those of mutate_liveness.c.
 sim_taps += ['blx__step_down_tick', 'blx__disk_is_unfit', 'blx__speed_assess', 'blx__disk_election_sync_ms',
-  'blx__commit_wait_tick', 'blx__remote_search_on_failure']
+  'blx__commit_wait_tick', 'blx__remote_search_on_failure', 'blx__probation_judge']
 # Those of mutate_stories.c.
 sim_taps += ['blx__removal_v5_admits', 'blx__tend_tick', 'blx__beat_report_put', 'blx__life_called',
   'blx__group_ack_update',
@@ -77,7 +77,7 @@ blixard_sim = executable('blixard-sim', sim_keeper,
     'finale.c', 'guard.c', 'host_faults.c', 'jobs.c', 'mutate_hosts.c', 'packages.c', 'service_unit.c', 'shutdown.c',
     'consumers.c', 'handles.c', 'watch_judge.c',
     'options.c',
-    'gray.c', 'gray_choice.c', 'liveness.c', 'liveness_expected.c', 'liveness_leases.c', 'liveness_services.c',
+    'gray.c', 'gray_choice.c', 'liveness.c', 'liveness_counts.c', 'liveness_leases.c', 'liveness_services.c',
     'liveness_status.c', 'liveness_store.c', 'mutate_liveness.c',
     'service_program.c', 'systemd.c', 'unit_kinds.c', '../support/unit_table.c', '../support/unit_trial.c',
     'backup_file.c', 'cloner.c', 'dataset_scenarios.c', 'disaster.c', 'overlaps.c', 'scenarios.c',
@@ -276,9 +276,11 @@ if plain
     test('sim-liveness-sharded-' + name, blixard_sim,
       args: ['--groups', mode, '--liveness=any', '-j', '2', '--seeds', '1..20'], suite: ['sim', 'all'], timeout: 900)
   endforeach
-  # It ends as soon as each failure of liveness_expected.c has happened.
-  test('sim-liveness-expected', blixard_sim,
-    args: ['--services', '--liveness=expected', '--seeds', '1..300', '-j', '2'], suite: 'sim', timeout: 600)
+  # A host that keeps losing its lease gives up its services.
+  foreach name, seeds : {'slow-disk': '1..2', 'flapping-links': '6..7'}
+    test('sim-liveness-owner-' + name, blixard_sim,
+      args: ['--services', '--liveness', name, '--victim=follower', '--seeds', seeds], suite: 'sim', timeout: 300)
+  endforeach
 endif
 
 if plain
@@ -330,7 +332,7 @@ endif
 # run in a thousand is looked for where it was found. Of keep-always, whose window is one commit, no run
 # among thousands tells: unit-node-hosts does. NAME@WORD plants a fault again for another checker.
 quick_finds = ['empty-data', 'no-commit', 'no-reset', 'sent-data', 'home-last', 'no-step-down', 'unseen-stall',
-  'loyal-handle']
+  'loyal-handle', 'no-probation']
 if plain
   foreach name, args : {
       'stale-read': ['linearizable', '1..2000'],
@@ -465,6 +467,7 @@ if plain
       'hasty-election': [' of dead-host', '1..100', '--liveness=all-disks-slow,dead-host', '--victim=leader'],
       'unseen-stall': ['falsely current: ', '1..20', '--liveness=all-disks-hung'],
       'loyal-handle': ['lost lock: ', '1..100', '--liveness=cut-links', '--victim=follower'],
+      'no-probation': ['may move and fits a sound host', '1..40', '--services', '--liveness=flapping-links', '--victim=follower'],
       'early-format': ['needs a newer version', '1..300', '--upgrade'],
     }
     options = []

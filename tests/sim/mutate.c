@@ -60,7 +60,7 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"ageless", "no-common-host", "eager-join", "no-kept-list", "empty-data", "old-data",
 	"no-commit", "no-reset", "sent-data", "hasty-restore", "one-boot", "blind-clone",
 	"no-step-down", "slow-return", "absolute-speed", "hasty-election", "unseen-stall",
-	"loyal-handle"};
+	"loyal-handle", "no-probation"};
 
 bool sim_mutations_parse(const char *text)
 {

@@ -142,6 +142,7 @@ enum sim_mutation {
 	SIM_MUTATE_HASTY_ELECTION, /* an election does not wait for slow disks */
 	SIM_MUTATE_UNSEEN_STALL,   /* a group that cannot commit counts as current */
 	SIM_MUTATE_LOYAL_HANDLE,   /* a remote handle stays with a member that fails its probes */
+	SIM_MUTATE_NO_PROBATION,   /* each renewal forgives all lapses of a host's lease */
 	SIM_MUTATE_STORY,          /* the rule of one story is left out: mutate_stories.c */
 	SIM_MUTATE_CURE            /* of the guard's cures some are left out */
 };

@@ -7,6 +7,7 @@
 #include "cluster/group/io/disk.h"
 #include "cluster/group/io/disk_monitor.h"
 #include "cluster/member/step_down.h"
+#include "workload/leader/decide/probation.h"
 
 __typeof__(blx__step_down_tick) __real_blx__step_down_tick;
 __typeof__(blx__step_down_tick) __wrap_blx__step_down_tick;
@@ -68,4 +69,15 @@ void __wrap_blx__remote_search_on_failure(struct remote *remote)
 	if (sim_mutations.which != SIM_MUTATE_LOYAL_HANDLE) {
 		__real_blx__remote_search_on_failure(remote);
 	}
+}
+
+__typeof__(blx__probation_judge) __real_blx__probation_judge;
+__typeof__(blx__probation_judge) __wrap_blx__probation_judge;
+
+struct blx__probation_step __wrap_blx__probation_judge(const struct blx__scene *scene,
+	const struct blx__scene_node *node, const struct blx__lease_history *history)
+{
+	return sim_mutations.which == SIM_MUTATE_NO_PROBATION
+		       ? (struct blx__probation_step){.is_due = false}
+		       : __real_blx__probation_judge(scene, node, history);
 }

@@ -61,10 +61,8 @@ static const char usage[] =
 	"                   or names with commas: hung-disk slow-disk flapping-disk cut-links\n"
 	"                   lossy-links flapping-links dead-host flapping-host flapping-member\n"
 	"                   pauses transfers; or all-disks-hung, or all-disks-slow, which goes\n"
-	"                   only with dead-host.\n"
-	"                   expected: end when each expected failure has happened; else fail\n"
+	"                   only with dead-host\n"
 	"  --victim WHO     with --liveness: leader or follower, of the system group\n"
-	"  --strict         with --liveness: no failure is expected\n"
 	"  --vms            operators run VMs and migrate them, live and cold\n"
 	"  --crowd N        N VMs start at once, on nodes and pools that are too small\n"
 	"  --groups         accounts in shards whose slots move, and transactions over them;\n"
@@ -112,7 +110,7 @@ static const char usage[] =
 	"                   short-fold (with --upkeep)\n"
 	"                   no-receipts (with --restores) silent-fork (with its story)\n"
 	"                   no-step-down slow-return absolute-speed hasty-election\n"
-	"                   unseen-stall loyal-handle (with --liveness)\n"
+	"                   unseen-stall loyal-handle no-probation (with --liveness)\n"
 	"                   any-leader (with a story that forges) cure:0 to cure:32\n"
 	"                   story:NAME (with the story of that name)\n"
 	"  --found-by TEXT  only by a checker that says so\n"
@@ -161,7 +159,6 @@ enum option_id {
 	OPT_REACH,
 	OPT_LIVENESS,
 	OPT_VICTIM,
-	OPT_STRICT,
 	OPT_VMS,
 	OPT_GROUPS,
 	OPT_REGIONS,
@@ -208,7 +205,7 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"scenario", required_argument, NULL, OPT_SCENARIO},
 	{"reach", no_argument, NULL, OPT_REACH}, {"no-shrink", no_argument, NULL, OPT_NO_SHRINK},
 	{"liveness", required_argument, NULL, OPT_LIVENESS},
-	{"victim", required_argument, NULL, OPT_VICTIM}, {"strict", no_argument, NULL, OPT_STRICT},
+	{"victim", required_argument, NULL, OPT_VICTIM},
 	{"shrunk", required_argument, NULL, OPT_SHRUNK},
 	{"failures", required_argument, NULL, OPT_FAILURES},
 	{"update", no_argument, NULL, OPT_UPDATE}, {NULL, 0, NULL, 0}};
@@ -361,8 +358,6 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->no_shrink;
 	case OPT_REACH:
 		return &wanted->must_reach;
-	case OPT_STRICT:
-		return &wanted->is_strict;
 	case OPT_UPDATE:
 		return &wanted->update;
 	default:
@@ -406,9 +401,7 @@ static bool parse_one(int id, const char *arg, struct wanted *wanted)
 		return sim_scenario_parse(arg, &wanted->scenario);
 	case OPT_LIVENESS:
 		wanted->liveness = true;
-		wanted->aims_at_expected = strcmp(arg, "expected") == 0;
-		return wanted->aims_at_expected || strcmp(arg, "any") == 0 ||
-		       sim_gray_parse(arg, &wanted->gray_faults);
+		return strcmp(arg, "any") == 0 || sim_gray_parse(arg, &wanted->gray_faults);
 	case OPT_VICTIM:
 		wanted->victim =
 			strcmp(arg, "leader") == 0 ? SIM_VICTIM_LEADER : SIM_VICTIM_FOLLOWER;
@@ -468,8 +461,8 @@ static const char *conflict_of(const struct wanted *wanted)
 		return "--liveness needs three members, and goes with --groups, --far, --vms, and "
 		       "services without fence agents and programs";
 	}
-	if (!wanted->liveness && (wanted->victim != SIM_VICTIM_ANY || wanted->is_strict)) {
-		return "--victim and --strict need --liveness";
+	if (!wanted->liveness && wanted->victim != SIM_VICTIM_ANY) {
+		return "--victim needs --liveness";
 	}
 	if (wanted->upkeep && (wanted->regions || wanted->services || wanted->vms || wanted->grow ||
 				      wanted->upgrade || wanted->autopilot || wanted->restores)) {
@@ -499,6 +492,5 @@ bool sim_options_parse(int argc, char **argv, struct wanted *wanted)
 		(void)fprintf(stderr, "%s\n", conflict_of(wanted));
 		return false;
 	}
-	wanted->must_reach = wanted->must_reach || wanted->aims_at_expected;
 	return true;
 }

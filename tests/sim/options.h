@@ -46,9 +46,7 @@ struct wanted {
 	bool must_reach;
 	bool liveness;
 	unsigned gray_faults;
-	bool aims_at_expected;
 	enum sim_victim victim;
-	bool is_strict;
 	bool vms;
 	bool groups;
 	bool regions;

@@ -151,7 +151,6 @@ struct sim_plan {
 	bool liveness;        /* liveness.h */
 	unsigned gray_faults; /* of that phase: enum sim_gray_kind; 0: the seed chooses */
 	enum sim_victim victim;
-	bool is_strict; /* no failure is expected */
 
 	bool upkeep; /* upkeep.h, with the parts that the next five choose */
 	bool is_rolling;
