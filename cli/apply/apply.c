@@ -318,6 +318,17 @@ static bool has_error_without_line(const json_t *problems)
 	return false;
 }
 
+static bool has_strict_warning(const json_t *problems)
+{
+	FOREACH_ITEM (problem, problems) {
+		if (status_is(problem, "severity", "warning") &&
+			!json_is_true(json_object_get(problem, "advisory"))) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Prints the problems, the result if there is one, and the error if it has a code. */
 static int plan_print(const struct ctx *ctx, blx_apply *apply, const blx_error *error)
 {
@@ -332,7 +343,7 @@ static int plan_print(const struct ctx *ctx, blx_apply *apply, const blx_error *
 			  (error->code == BLX_EPERM || error->code == BLX_EREADONLY) &&
 			  excuse(problems, error);
 	size_t errors = print_problems(ctx, problems);
-	size_t warnings = json_array_size(problems) - errors;
+	bool fails_strict = is_strict && has_strict_warning(problems);
 	bool lacks_argument = error->code == BLX_ENOENT && has_error_without_line(problems);
 	int rv = EXIT_OK;
 
@@ -343,7 +354,7 @@ static int plan_print(const struct ctx *ctx, blx_apply *apply, const blx_error *
 		json_decref(result);
 	}
 	if (error->code == 0 || is_excused) {
-		return rv == EXIT_OK && is_strict && warnings > 0
+		return rv == EXIT_OK && fails_strict
 			       ? fail_with(ctx, BLX_EINVAL, "--strict allows no warnings")
 			       : rv;
 	}

@@ -247,6 +247,15 @@ class Files(Applying):
         self.assertEqual([problem["severity"] for problem in reviewed["problems"]], ["warning"])
         self.apply(text, "--plan", reviewed["plan"])
 
+    def test_strict_allows_the_warnings_that_a_right_file_can_get(self):
+        url = f"{{url: 'https://example.org/a.tar?private_token=x', sha256: {'ab' * 32}}}"
+        for fields, warning in (("user: web, ports: {http: 80}", "only root may listen on 80"),
+                                ("user: web, group: shop", "this is for placement"),
+                                (f"program: {url}", "sees the value of private_token")):
+            site = f"services: {{a: {{command: [/bin/web], {fields}}}}}"
+            self.assertIn(warning, self.apply(site, "--check", "--strict").err)
+            self.apply(site.replace("command:", "cpu: 2, command:"), "--check", "--strict", code=2)
+
     def test_strict_makes_a_warning_fail(self):
         for mode in ("--check", "--dry-run"):
             self.apply("services: {a: {cpu: 2.0}}", mode, "--strict")

@@ -63,18 +63,42 @@ int blx__problems_add(struct problems *problems, struct place at, int code, cons
 	return code;
 }
 
-void blx__problems_warn(struct problems *problems, struct place at, const char *format, ...)
+__attribute__((format(printf, 4, 0))) static void warning_add(struct problems *problems,
+	struct place at, bool is_advisory, const char *format, va_list args)
 {
 	char message[PROBLEM_MESSAGE_SIZE];
-	va_list args;
+	json_t *problem;
 
-	if (++problems->warnings > PROBLEMS_MAX) {
+	/* Advice is not counted beyond the list, where it would pass for a warning. */
+	if (problems->warnings >= PROBLEMS_MAX) {
+		problems->warnings += !is_advisory;
 		return;
 	}
-	va_start(args, format);
+	problems->warnings++;
 	(void)vsnprintf(message, sizeof message, format, args);
+	problem = problem_create("warning", at, message);
+	if (is_advisory) {
+		(void)json_object_set_new(problem, "advisory", json_true());
+	}
+	problems_append(problems, problem);
+}
+
+void blx__problems_warn(struct problems *problems, struct place at, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	warning_add(problems, at, false, format, args);
 	va_end(args);
-	problems_append(problems, problem_create("warning", at, message));
+}
+
+void blx__problems_advise(struct problems *problems, struct place at, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	warning_add(problems, at, true, format, args);
+	va_end(args);
 }
 
 int blx__problems_no_memory(struct problems *problems)

@@ -31,6 +31,9 @@ __attribute__((format(printf, 4, 5))) int blx__problems_add(
 	struct problems *problems, struct place at, int code, const char *format, ...);
 __attribute__((format(printf, 3, 4))) void blx__problems_warn(
 	struct problems *problems, struct place at, const char *format, ...);
+/* Adds a warning that a right file can get too, and that --strict therefore allows. */
+__attribute__((format(printf, 3, 4))) void blx__problems_advise(
+	struct problems *problems, struct place at, const char *format, ...);
 int blx__problems_no_memory(struct problems *problems);
 
 /* Returns 0, or the code of the first error, and copies that error as one of a refused write. */

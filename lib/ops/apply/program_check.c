@@ -272,11 +272,12 @@ void blx__program_check_url(const struct program_check *check)
 	const char *token = find_token(url, &len);
 
 	if (token != NULL) {
-		warn(check,
-			"every reader of the definition sees the value of %.*s in its url; store "
-			"that by \"blixard secret put NAME\", write " PROGRAM_TOKEN_WORD
-			" in its place, and add \"secret: NAME\"",
-			len, token);
+		blx__problems_advise(check->syntax->problems,
+			(struct place){check->syntax->file, check->program->line},
+			"%s %s: program: every reader of the definition sees the value of %.*s in "
+			"its url; store that by \"blixard secret put NAME\", "
+			"write " PROGRAM_TOKEN_WORD " in its place, and add \"secret: NAME\"",
+			check->kind, check->name, len, token);
 	} else if (!has_secret && strstr(url, PROGRAM_TOKEN_WORD) != NULL) {
 		warn(check,
 			"nothing replaces " PROGRAM_TOKEN_WORD " in its url; add \"secret: NAME\"");

@@ -369,10 +369,12 @@ static void search_group(const struct search *search, const struct node *definit
 	if (group != NULL && group->kind == NODE_PLAIN && field_of(definition, "user") != NULL &&
 		value_of(definition, "groups") == NULL &&
 		field_of(definition, "constraints") == NULL) {
-		blx__slip_warn(search, group,
-			"group: this is for placement, and the process does not get it; write "
+		blx__problems_advise(search->syntax->problems,
+			(struct place){search->syntax->file, group->line},
+			"%s %s: group: this is for placement, and the process does not get it; "
+			"write "
 			"\"groups: [%.32s]\" for that, or quote the name",
-			group->text);
+			search->section->kind, search->name, group->text);
 	}
 }
 
@@ -391,11 +393,11 @@ static void search_low_ports(const struct search *search, const struct node *def
 		unsigned long number = strtoul(ports->items[i]->text, NULL, 10);
 
 		if (number > 0 && number < 1024) {
-			blx__slip_warn(search, ports->items[i],
-				"ports: only root may listen on %lu; add \"privileged_ports: "
-				"true\", "
-				"or false if the hosts permit it",
-				number);
+			blx__problems_advise(search->syntax->problems,
+				(struct place){search->syntax->file, ports->items[i]->line},
+				"%s %s: ports: only root may listen on %lu; add "
+				"\"privileged_ports: true\", or false if the hosts permit it",
+				search->section->kind, search->name, number);
 			return;
 		}
 	}
