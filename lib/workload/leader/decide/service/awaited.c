@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-enum deadline { NONE, FENCE, RECOVERY, DRAIN };
+enum deadline { NONE, FENCE, FENCE_IF_LAPSED, RECOVERY, DRAIN };
 
 /* The name of the node stands between the two parts of a phrase. A phrase without the second part
  * names no node. */
@@ -18,7 +18,7 @@ static const struct {
 	enum deadline deadline;
 } waits[BLX__AWAIT_COUNT] = {
 	[BLX__AWAIT_FENCE] = {"Fence", "the fence of ", "", FENCE},
-	[BLX__AWAIT_STOP] = {"Stop", "", " to report the stop", NONE},
+	[BLX__AWAIT_STOP] = {"Stop", "", " to report the stop", FENCE_IF_LAPSED},
 	[BLX__AWAIT_RECOVERY] = {"Recovery", "the hosts of the former cluster", NULL, RECOVERY},
 	[BLX__AWAIT_CONFIRMATION] = {"Confirmation", "a confirmation that it has stopped", NULL,
 		NONE},
@@ -43,11 +43,18 @@ static int64_t left_of(int64_t length_ns, int64_t passed_ns, int64_t age_ns)
 	return passed_ns < length_ns - age_ns ? length_ns - age_ns - passed_ns : 0;
 }
 
+static bool has_lapsed(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	return node != NULL && node->lease_ms != 0 &&
+	       scene->kept_ago(node->name, scene->data) >= node->lease_ms * BLX__NS_PER_MS;
+}
+
 static int64_t left_ns_of(const struct blx__scene *scene, const struct blx__scene_service *service,
 	const struct blx__scene_node *node, const char *name, enum deadline deadline,
 	int64_t age_ns)
 {
-	if (deadline == FENCE && !service->shared) {
+	if ((deadline == FENCE || (deadline == FENCE_IF_LAPSED && has_lapsed(scene, node))) &&
+		!service->shared) {
 		return left_of(blx__scene_fence_ns(scene, service, node),
 			scene->kept_ago(name, scene->data), age_ns);
 	}
@@ -68,13 +75,10 @@ static bool awaits_renewal(const struct blx__scene *scene, const struct blx__sce
 {
 	int64_t silent_ns;
 
-	if (owner == NULL || owner->is_lost || owner->lease_ms == 0) {
+	if (!has_lapsed(scene, owner) || owner->is_lost) {
 		return false;
 	}
 	silent_ns = scene->kept_ago(owner->name, scene->data);
-	if (silent_ns < owner->lease_ms * BLX__NS_PER_MS) {
-		return false;
-	}
 	*ret_wait = (struct blx__service_wait){
 		.name = "Renewal", .left_ns = left_of(scene->limits.failed_ns, silent_ns, age_ns)};
 	(void)snprintf(ret_wait->node, sizeof ret_wait->node, "%s", owner->name);

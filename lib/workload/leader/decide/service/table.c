@@ -79,7 +79,7 @@ const struct blx__service_rule blx__service_rules[] = {
 	{{UNMANAGED, OWNED}, WAIT(WISH)},
 
 	/* == The service has no owner, but may still run */
-	/* The fence by time counts again. */
+	/* The time since its last renewal then proves the stop. */
 	{{UNOWNED, UNCLEAR, STAY(OFF)}, DO(END_WAIVER)},
 	/* The record tells the operator what to confirm. */
 	{{UNOWNED, UNCLEAR, STAY(OUTDATED)}, DO(UPDATE_STAY)},

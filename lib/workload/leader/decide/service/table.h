@@ -167,8 +167,8 @@ enum blx__act {
 	BLX__ACT_LOCATE_DATA,     /* if exactly one host has the data and all have answered, make it
 				   * the preferred node; otherwise write what the start waits for */
 	BLX__ACT_PLACE,        /* give it a node under a new token: the preferred one, its last one
-				* for a plain start, or the best; after too many failures its last
-				* node comes last. If none fits, write why */
+				* for a plain start, or the best; nodes on probation, and those on
+				* which it has failed, come last. If none fits, write why */
 	BLX__ACT_FAIL_OVER,    /* give it another node under a new token. If none fits, take it
 				* from its owner and write why */
 	BLX__ACT_REVOKE,       /* take it from its owner, whose host then stops it */
@@ -177,7 +177,8 @@ enum blx__act {
 				* revoked, and then returns to its node with that timeout */
 	BLX__ACT_DRAIN,        /* request a migration to the best other node, if one fits: by
 				* priority, drain.parallel at a time, after the services that are
-				* "after" it, and 30 s after a migration that has failed */
+				* "after" it, and 30 s after a migration that has failed. If none
+				* fits, it runs on, and each pass tries again */
 	BLX__ACT_FIND_CARRIER, /* request a migration if another node fits; 5 s after one that has
 				* failed */
 	BLX__ACT_JOIN_PARTNER, /* if the partner's node fits: request a migration if the service
@@ -192,7 +193,7 @@ enum blx__awaited {
 	BLX__AWAIT_FENCE,    /* the fence of the silent host. Deadline: 5/4 of its lease and
 			      * twice the stop timeout, and the margin, from its last renewal */
 	BLX__AWAIT_STOP,     /* the host's report that the unit has stopped. No deadline while
-			      * that host renews its lease */
+			      * that host renews its lease, and otherwise its fence */
 	BLX__AWAIT_RECOVERY, /* the end of the former cluster. Deadline: the fence of the longest
 			      * lease; after a restore also each host's report or confirm-off */
 	BLX__AWAIT_CONFIRMATION, /* the host's return, its fence agent, or an operator's confirm-off
@@ -204,7 +205,8 @@ enum blx__awaited {
 	BLX__AWAIT_ADDRESS,      /* a free address in the VM's pool. No deadline */
 	BLX__AWAIT_GATES,        /* each host's confirmation, or "start --force". No deadline */
 	BLX__AWAIT_CAPACITY,     /* another node that fits. Deadline: that of the drain, if any */
-	BLX__AWAIT_RUN,          /* the end of the job's run. Deadline: that of the drain, if any */
+	BLX__AWAIT_RUN,          /* the end of the job's run. Deadline: that of the drain, if any;
+				  * the run then ends as Lost */
 	BLX__AWAIT_REPLACEMENT,  /* the deployment, which replaces a copy. Deadline: that of the
 				  * drain, if any */
 	BLX__AWAIT_HOST,         /* the owner's host, which starts or restarts the unit. Deadline:
