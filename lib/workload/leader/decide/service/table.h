@@ -190,8 +190,8 @@ enum blx__act {
 /* What the leader waits for, and until when. */
 enum blx__awaited {
 	BLX__AWAIT_NOTHING,
-	BLX__AWAIT_FENCE,    /* the fence of the silent host. Deadline: 5/4 of its lease and
-			      * twice the stop timeout, and the margin, from its last renewal */
+	BLX__AWAIT_FENCE,    /* the fence of the silent host. Deadline: 5/4 x (lease + 2 x stop
+			      * timeout) + fence.margin after its last renewal */
 	BLX__AWAIT_STOP,     /* the host's report that the unit has stopped. No deadline while
 			      * that host renews its lease, and otherwise its fence */
 	BLX__AWAIT_RECOVERY, /* the end of the former cluster. Deadline: the fence of the longest
