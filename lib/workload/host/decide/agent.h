@@ -278,6 +278,7 @@ struct blx__agent_step {
 	bool is_failure;    /* count one more failure */
 	bool has_left;      /* report that the service no longer runs here, where it was before */
 	bool says_restarts; /* the detail says that systemd starts the unit again */
+	bool shows_lapse;   /* the lease of an earlier process has probably ended the unit */
 	bool was_restarted;
 	int64_t restart_digest; /* to write with restart_pid, before that restart; 0: none */
 	uint32_t restart_pid;

@@ -64,6 +64,7 @@ static void report_end(const struct blx__poll *poll, struct blx__agent_step *ste
 			has_failed ? ", perhaps with its lease: " : "",
 			has_failed ? blx__unit_cause_of(status) : "");
 		report(step, BLX_SERVICE_STOPPED, BLX_REASON_UNIT_STOPPED, text);
+		step->shows_lapse = !poll->wish->shared;
 		return;
 	}
 	if (has_failed || strcmp(status->sub, BLX__SUB_PARTS) == 0) {

@@ -195,6 +195,7 @@ struct blx__agent {
 	uint64_t polled_ns;      /* when all its units were last compared with their records */
 	uint64_t lease_ns;       /* length of this host's lease */
 	uint64_t lease_until_ns; /* 0: no lease so far */
+	bool has_found_lapse;    /* of the previous process, whose leases it does not know */
 	bool held;               /* the guard and the gate know which units may run */
 	bool holding;            /* they are being told; nothing else is done meanwhile */
 	bool hold_due;           /* the guard and the gate must be updated */

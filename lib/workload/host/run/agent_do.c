@@ -542,11 +542,22 @@ static void observe_readiness(
 	view->paused = view->paused != NULL && has_host_reports(tree) ? view->paused : NULL;
 }
 
+/* A process that gets its first lease late has been without one in the leader's eyes too, and that
+ * lapse must not count twice. */
+static bool has_lease_soon(const struct blx__agent *agent)
+{
+	return agent->lease_until_ns != 0 &&
+	       agent->ops->mono_ns(agent->data) - agent->begun_ns < agent->lease_ns / 2;
+}
+
 static void poll_machine(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	const struct blx__agent_view *view, struct blx__agent_step *ret_step)
 {
 	blx__agent_send(entry, &(struct blx__lifecycle_event){.kind = BLX__ON_POLL, .view = view},
 		ret_step);
+	if (ret_step->shows_lapse && has_lease_soon(entry->agent)) {
+		entry->agent->has_found_lapse = true;
+	}
 	if (ret_step->finds_restart_done) {
 		entry->started_with = entry->wish.command;
 		entry->next_stop.run_ms = entry->wish.stop_ms;

@@ -341,7 +341,7 @@ static void on_kept(struct blx__request *request, const struct blx__response *re
 	blx__group_submit_done(steward->group);
 	if (response->code == 0) {
 		steward->status.told = steward->status.in_renewal;
-		steward->told_lapses = steward->lapses;
+		steward->told_lapses = steward->lapses_in_renewal;
 	}
 	/* A new leader may answer from an outdated record. */
 	if (response->code == BLX_EINUSE && blx__steward_is_other_boot(steward)) {
@@ -365,6 +365,9 @@ static bool prepare(struct blx__steward *steward, uint64_t timeout_ns, enum blx_
 	PRE(!steward->keeping);
 
 	steward->status.in_renewal = blx__steward_encode(steward, form, &steward->body);
+	steward->lapses_in_renewal = form == BLX__KEEP_RENEWAL
+					     ? blx__steward_lapses_to_tell(steward)
+					     : steward->told_lapses;
 	if (!blx__buf_ok(&steward->body)) {
 		return false;
 	}

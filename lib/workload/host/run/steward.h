@@ -94,8 +94,11 @@ struct blx__steward {
 	uint64_t sent_ns;
 	bool confirmed; /* renewed, but the replica has not reached confirmed_revision yet */
 	uint64_t confirmed_revision;
-	uint64_t lapses;      /* leases that had expired when the next one came */
-	uint64_t told_lapses; /* that count, as of the last request that was answered */
+	uint64_t lapses; /* leases that had expired when the next one came */
+	/* blx__steward_lapses_to_tell(), as of the last renewal that was answered, and that was
+	 * sent. */
+	uint64_t told_lapses;
+	uint64_t lapses_in_renewal;
 	struct blx__steward_status status;
 	struct blx__steward_v5 v5;
 	struct blx__steward_clone clone;
@@ -149,6 +152,12 @@ int64_t blx__steward_lease_ms(struct blx__steward *steward);
 
 /* Returns whether this host has had a lease, and the last one has expired. */
 bool blx__steward_has_lapsed(const struct blx__steward *steward);
+
+/* Returns the lapses that this process knows of, with that of the previous process. */
+static inline uint64_t blx__steward_lapses_to_tell(const struct blx__steward *steward)
+{
+	return steward->lapses + steward->agent.has_found_lapse;
+}
 
 /* In steward_status.c. The facts borrow from the steward. */
 struct blx__lease_facts blx__steward_lease_facts(const struct blx__steward *steward);
