@@ -24,10 +24,14 @@
 #define BLX__SOURCE_DUE      "due"      /* the current content has yet to get a version */
 
 /* Returns the number of the last bound version; 0: none. */
+static inline int64_t blx__binding_version_in(const json_t *root)
+{
+	return json_integer_value(json_object_get(json_object_get(root, BLX__BINDING), "version"));
+}
+
 static inline int64_t blx__binding_version(const struct blx__deployment *deployment)
 {
-	return json_integer_value(
-		json_object_get(json_object_get(deployment->root, BLX__BINDING), "version"));
+	return blx__binding_version_in(deployment->root);
 }
 
 /* Returns the sources by their paths, borrowed; NULL: none. */

@@ -6,7 +6,9 @@
 #include "store/kv/json.h"
 #include "store/kv/path.h"
 #include "store/kv/slots.h"
+#include "store/record/deployment/binding.h"
 #include "store/record/deployment/copy.h"
+#include "store/record/deployment/rollback.h"
 #include "store/record/deployment/serial.h"
 #include "store/record/service/address.h"
 #include "store/record/service/definition.h"
@@ -489,8 +491,30 @@ int blx__deployment_add_version(json_t *root, const struct blx__version *version
 	return rv == 0 ? 0 : BLX_ENOMEM;
 }
 
-/* Keeps the last two versions, and the last complete one. False: there is no other. */
-static bool drop_oldest(json_t *list)
+/* Sets a bit for each version that a rollback needs. Returns 0 or BLX_ENOMEM. */
+static int find_needed(json_t *root, unsigned *ret_needed)
+{
+	const json_t *list = json_object_get(root, "versions");
+	BLX__CLEANUP_FREE struct blx__version *versions =
+		blx__calloc(BLX__HISTORY_MAX, sizeof *versions);
+	struct blx__history history = {
+		versions, json_array_size(list), blx__binding_version_in(root)};
+	int rv =
+		versions == NULL ? BLX_ENOMEM : (history.count > BLX__HISTORY_MAX ? BLX_EINVAL : 0);
+
+	*ret_needed = 0;
+	for (size_t i = 0; rv == 0 && i < history.count; i++) {
+		rv = read_version(json_array_get(list, i), &versions[i], NULL);
+	}
+	for (size_t i = 0; rv == 0 && i + 2 < history.count; i++) {
+		*ret_needed |= (unsigned)blx__rollback_needs(&history, i) << i;
+	}
+	return rv == BLX_ENOMEM ? rv : 0; /* an invalid record has no rollback */
+}
+
+/* Keeps the last two versions, the last complete one, and those with a bit in kept. False: there is
+ * no other. */
+static bool drop_oldest(json_t *list, unsigned kept)
 {
 	size_t count = json_array_size(list);
 	size_t stable = count;
@@ -498,8 +522,8 @@ static bool drop_oldest(json_t *list)
 	for (size_t i = 0; i < count; i++) {
 		stable = has_state(json_array_get(list, i), BLX__VERSION_COMPLETE) ? i : stable;
 	}
-	for (size_t i = 0; i + 2 < count; i++) {
-		if (i != stable) {
+	for (size_t i = 0; i + 2 < count; i++, kept >>= 1) {
+		if (i != stable && (kept & 1) == 0) {
 			return json_array_remove(list, i) == 0;
 		}
 	}
@@ -512,11 +536,17 @@ char *blx__deployment_encode(json_t *root)
 
 	for (;;) {
 		char *text = blx__json_text(root, JSON_COMPACT);
+		unsigned needed;
 
-		if (text == NULL ||
-			(strlen(text) <= RECORD_BYTES_MAX &&
-				json_array_size(list) <= BLX__VERSIONS_MAX) ||
-			!drop_oldest(list)) {
+		if (text == NULL || (strlen(text) <= RECORD_BYTES_MAX &&
+					    json_array_size(list) <= BLX__VERSIONS_MAX)) {
+			return text;
+		}
+		if (find_needed(root, &needed) != 0) {
+			blx__free(text);
+			return NULL;
+		}
+		if (!drop_oldest(list, needed) && !drop_oldest(list, 0)) {
 			return text;
 		}
 		blx__free(text);

@@ -19,6 +19,18 @@ struct blx__rollback {
 struct blx__rollback blx__rollback_choose(
 	const struct blx__deployment *deployment, bool is_of_definition);
 
+/* A write may add two versions to a full record, before the oldest ones are dropped. */
+#define BLX__HISTORY_MAX (BLX__VERSIONS_MAX + 2)
+
+struct blx__history {
+	const struct blx__version *versions; /* borrowed; oldest first */
+	size_t count;
+	int64_t bound; /* the number of the last bound version (binding.h) */
+};
+
+/* Returns whether a rollback would choose differently without the version at that index. */
+bool blx__rollback_needs(const struct blx__history *history, size_t index);
+
 /* Returns whether the template names a secret or a file. */
 static inline bool blx__version_has_sources(const struct blx__version *version)
 {

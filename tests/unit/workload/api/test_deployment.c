@@ -253,6 +253,42 @@ Test(deployment, a_rollback_after_a_revert_stays_there)
 	cr_assert_eq(roll_back(), 5);
 }
 
+static json_int_t roll_back_after_restarts(const char *list, int bound)
+{
+	put_versions(list, bound);
+	for (int i = 0; i < 25; i++) {
+		one_says(&one, blx_rollout_restart(one.client, "app", ONE_LONG_MS, &one.error), 0,
+			"");
+	}
+	return roll_back();
+}
+
+Test(deployment, restarts_do_not_cost_the_way_back)
+{
+	cr_assert_eq(roll_back_after_restarts(VERSION(1, Define, Complete, CPU(1))
+						      VERSION(2, Define, Complete, CPU(2))
+							      VERSION(3, Define, Complete, CPU(3)),
+			     0),
+		2);
+	cr_assert_eq(roll_back_after_restarts(
+			     VERSION(1, Define, Complete, WITH_FILE(1, 1))
+				     VERSION(2, Inputs, Complete, NEW_CONTENT WITH_FILE(1, 2)),
+			     2),
+		1);
+	cr_assert_eq(roll_back_after_restarts(VERSION(1, Define, Complete, CPU(1))
+						      VERSION(2, Define, Complete, CPU(2)) VERSION(
+							      3, Rollback, Failed, CPU(1))
+							      VERSION(4, Revert, Complete, CPU(2)),
+			     0),
+		1);
+	cr_assert_eq(roll_back_after_restarts(VERSION(1, Define, Complete, CPU(1))
+						      VERSION(2, Define, Complete, CPU(2)) VERSION(
+							      3, Define, Failed, CPU(3))
+							      VERSION(4, Revert, Complete, CPU(2)),
+			     0),
+		4);
+}
+
 Test(deployment, a_rollback_that_was_reverted_is_tried_again)
 {
 	put_versions(VERSION(1, Define, Complete, CPU(1)) VERSION(2, Define, Complete, CPU(2))
