@@ -194,6 +194,22 @@ class Files(Applying):
         self.assertIn("written a moment earlier", self.apply(together).err)
         self.assertEqual(self.changes(together), [])
 
+    def test_a_job_is_written_before_what_is_after_it(self):
+        for version in "ab":
+            def entry(**fields):
+                return {"command": ["/" + version]} | fields
+
+            done = self.result({
+                "files": {f"f{i}": {"content": version * 30000} for i in range(4)},
+                "jobs": {"second": entry(after=["zero"]), "zero": entry(files={"c": "/:files/f3"})},
+                "services": {"one": entry(wanted="running", after=["second"]),
+                             "many": entry(copies=0, after=["second"], files={"c": "/:files/f0"})}})
+            order = [one["name"] for one in done["changes"]]
+            self.assertGreater(done["transactions"], 1)
+            for first, then in ("f3", "zero"), ("zero", "second"), ("second", "one"), ("second", "many"):
+                self.assertLess(order.index(first), order.index(then), order)
+            self.assertEqual(order[order.index("f3") + 1], "zero")
+
 
 class Advice(Applying):
     def test_it_fits_the_mistake(self):

@@ -155,13 +155,19 @@ int blx__plan_add_file(const struct plan *plan, blx_txn *txn, struct step *step,
 
 /* ---- ties ------------------------------------------------------------------------- */
 
-enum rank { RANK_ALONE, RANK_TIED, RANK_REMOVED_FILE };
+/* The awaited jobs form one group, with all that their files tie to them. */
+enum rank { RANK_ALONE, RANK_AWAITED, RANK_LATE, RANK_REMOVED_FILE };
+
+/* Bounds the search in a cycle of "after", which the members refuse. */
+#define DEPTH_MAX 64
 
 /* The sort key of a step. Tied steps form a tree by their groups, whose root is its own group. */
 struct slot {
 	enum rank rank;
 	size_t group;
+	size_t depth; /* the number of changed jobs that it is after, in a row */
 	size_t index;
+	bool is_awaited;
 };
 
 static size_t root_of(struct slot *slots, size_t i)
@@ -185,9 +191,56 @@ static void slots_tie(const struct plan *plan, struct slot *slots, size_t file)
 		if (at < plan->count) {
 			size_t root = root_of(slots, file);
 
-			slots[file].rank = slots[at].rank = RANK_TIED;
+			slots[file].rank = slots[at].rank = RANK_LATE;
 			slots[root_of(slots, at)].group = root;
 		}
+	}
+}
+
+/* Puts a step deeper than the changed jobs in its "after". Returns whether it was not. */
+static bool slots_deepen(const struct plan *plan, struct slot *slots, size_t at)
+{
+	const struct step *step = &plan->steps[at];
+	json_t *names = step->entry != NULL && step->section->record >= 0
+				? blx__after_awaited(&plan->after,
+					  (size_t)(step->section - blx__apply_sections), step->name)
+				: NULL;
+	size_t before = slots[at].depth;
+
+	for (size_t i = 0; i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+		size_t job = name != NULL ? blx__plan_find(plan, SECTION_JOBS, name) : plan->count;
+
+		if (job < plan->count && slots[job].depth >= slots[at].depth) {
+			slots[at].depth = slots[job].depth + 1;
+			slots[at].rank = RANK_LATE;
+		}
+		slots[job].is_awaited = true; /* there is a slot beyond the last step */
+	}
+	json_decref(names);
+	return slots[at].depth != before;
+}
+
+/* A definition that came before its job would be cleared by the success of the former job. */
+static void slots_order_jobs(const struct plan *plan, struct slot *slots)
+{
+	size_t root = plan->count;
+	bool has_changed = true;
+
+	for (size_t round = 0; has_changed && round < DEPTH_MAX; round++) {
+		has_changed = false;
+		for (size_t i = 0; i < plan->count; i++) {
+			has_changed = slots_deepen(plan, slots, i) || has_changed;
+		}
+	}
+	for (size_t i = 0; i < plan->count; i++) {
+		if (slots[i].is_awaited) {
+			root = root < plan->count ? root : root_of(slots, i);
+			slots[root_of(slots, i)].group = root;
+		}
+	}
+	for (size_t i = 0; i < plan->count; i++) {
+		slots[i].rank = root_of(slots, i) == root ? RANK_AWAITED : slots[i].rank;
 	}
 }
 
@@ -202,13 +255,16 @@ static int slots_compare(const void *left, const void *right)
 	if (a->group != b->group) {
 		return a->group < b->group ? -1 : 1;
 	}
+	if (a->depth != b->depth) {
+		return a->depth < b->depth ? -1 : 1;
+	}
 	return (a->index > b->index) - (a->index < b->index);
 }
 
 static void slots_fill(const struct plan *plan, struct slot *slots)
 {
 	for (size_t i = 0; i < plan->count; i++) {
-		slots[i] = (struct slot){RANK_ALONE, i, i};
+		slots[i] = (struct slot){.rank = RANK_ALONE, .group = i, .index = i};
 	}
 	for (size_t i = 0; i < plan->count; i++) {
 		if (blx__section_has_files(plan->steps[i].section)) {
@@ -217,6 +273,7 @@ static void slots_fill(const struct plan *plan, struct slot *slots)
 			slots_tie(plan, slots, i);
 		}
 	}
+	slots_order_jobs(plan, slots);
 	for (size_t i = 0; i < plan->count; i++) {
 		slots[i].group = root_of(slots, i);
 	}
@@ -237,7 +294,9 @@ bool blx__plan_tie_files(struct plan *plan)
 	}
 	for (size_t i = 0; ok && i < plan->count; i++) {
 		steps[i] = plan->steps[slots[i].index];
-		steps[i].is_tied = i > 0 && slots[i].group == slots[i - 1].group;
+		steps[i].is_tied =
+			i > 0 && slots[i].group == slots[i - 1].group &&
+			(steps[i - 1].is_tied || blx__section_has_files(steps[i - 1].section));
 		ok = json_array_append(changes, json_array_get(plan->changes, slots[i].index)) == 0;
 	}
 	if (ok) {

@@ -14,7 +14,8 @@ int blx__plan_add_file(const struct plan *plan, blx_txn *txn, struct step *step,
 	json_t **ret_change, blx_error *error);
 
 /* For a plan of several transactions. Puts each changed file next to the changed definitions that
- * use it, and ties these steps. The removals of files come last. False: out of memory. */
+ * use it, and ties these steps. A job comes before what is after it. The removals of files come
+ * last. False: out of memory. */
 bool blx__plan_tie_files(struct plan *plan);
 
 #endif
