@@ -81,8 +81,10 @@ NAMES = (
     (WEB + "constraints:\n    - {kind: label-in, key: d, values: ssd}\n    - {kind: label-in, key: d, values: [hdd]}",
      5, "that of line 4"),
     (WEB + "after: [network-online.target]", 2, "that of a unit"),
-    (WEB + "after: [postgress]\n  postgres: {copies: 1}", 2, "did you mean postgres?"))
+    (WEB + "after: [postgress]\n  postgres: {copies: 1}", 2, "did you mean postgres?"),
+    (WEB + 'env: {UP: "${STATE_DIRECTORY}/up"}', 3, "with the field state_directory"))
 MEANT = (
+    WEB + 'state_directory: web\n    env: {UP: "${STATE_DIRECTORY}/up"}\n    command: [/a, "${STATE_DIRECTORY}/a"]',
     RELOADS + 'reload_test: [/a, "${BLIXARD_PORT_HTTP}"]\n    check: {command: [/a, "${BLIXARD_FILES}/a"]}',
     AUTO + "command: [/bin/sh, -c, 'exec web $BLIXARD_PORT_HTTP ${BLIXARD_PORT_OTHER:-1} $BLIXARD_NODE']",
     WEB + 'env: {"memory": 1G, MEMORY: 1G, http_proxy: a}\n    ports: {"check": 81, http: 80}',

@@ -425,8 +425,8 @@ void blx__slips_warn(struct syntax *syntax, const struct section *section, const
 	const struct node *name, const struct node *definition)
 {
 	const struct search search = {syntax, section, shape, name->text, has_auto_port(definition),
-		has_files_dir(definition), value_of(definition, "ports"),
-		value_of(definition, "env")};
+		has_files_dir(definition), field_of(definition, "state_directory") != NULL,
+		value_of(definition, "ports"), value_of(definition, "env")};
 	const struct node *env = field_of(definition, "env");
 	const struct node *check = field_of(definition, "check");
 	const struct node *constraints = field_of(definition, "constraints");

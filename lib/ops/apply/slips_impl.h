@@ -13,6 +13,7 @@ struct search {
 	const char *name;
 	bool has_auto_port;       /* so its host replaces ${BLIXARD_PORT_NAME} */
 	bool has_files_dir;       /* and ${BLIXARD_FILES} */
+	bool has_state_directory; /* and ${STATE_DIRECTORY} */
 	const struct node *ports; /* may be NULL without such a port */
 	const struct node *env;   /* may be NULL */
 };

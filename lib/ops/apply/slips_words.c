@@ -11,6 +11,7 @@
 #define CAPITALS        "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define PORT_REFERENCE  "${BLIXARD_PORT_"
 #define FILES_REFERENCE "${BLIXARD_FILES}"
+#define STATE_REFERENCE "${STATE_DIRECTORY}"
 #define BLANKS          " \t\n"
 
 static bool is_one_of(const char *word, const char *const *words)
@@ -64,14 +65,18 @@ static bool is_replaced(const char *field, const char *variable)
 	       strncmp(variable, JOB_ARGS_WORD, strlen(JOB_ARGS_WORD)) == 0;
 }
 
-/* JSON has only one kind of quotes, so its author could not say that the dollar is meant. */
+/* JSON has only one kind of quotes, so its author could not say that the dollar is meant.
+ * is_expanded: the word is an argument, or the value of a variable. */
 static bool warn_of_variable(
-	const struct search *search, const char *field, const struct node *word)
+	const struct search *search, const char *field, const struct node *word, bool is_expanded)
 {
+	bool has_state = is_expanded && search->has_state_directory;
 	int len = 0;
 	const char *variable = find_variable(word->text, &len);
 
-	while (variable != NULL && is_replaced(field, variable)) {
+	while (variable != NULL && (is_replaced(field, variable) ||
+					   (has_state && strncmp(variable, STATE_REFERENCE,
+								 strlen(STATE_REFERENCE)) == 0))) {
 		variable = find_variable(variable + len, &len);
 	}
 	if (variable == NULL || word->is_single_quoted || word->kind == NODE_BLOCK ||
@@ -83,6 +88,8 @@ static bool warn_of_variable(
 		search->has_auto_port && memmem(variable, (size_t)len, "PORT", 4) != NULL
 			? "the number of a port is " PORT_REFERENCE
 			  "NAME}, with its name in capitals"
+		: is_expanded && memmem(variable, (size_t)len, "STATE_DIR", 9) != NULL
+			? "with the field state_directory, the host replaces " STATE_REFERENCE
 		: strcmp(field, "env") == 0 || strstr(field, "command") != NULL
 			? "let /bin/sh -c do that, or use single quotes if the program does"
 			: "write the value itself, or use single quotes if the dollar is meant");
@@ -131,7 +138,7 @@ void blx__slips_of_word(
 		!warn_of_template(search, field, word) &&
 		!blx__slips_of_variables(search, field, word,
 			strcmp(field, "env") == 0 ? use_of(word) : WORD_OTHER)) {
-		(void)warn_of_variable(search, field, word);
+		(void)warn_of_variable(search, field, word, strcmp(field, "env") == 0);
 	}
 }
 
@@ -211,7 +218,7 @@ static bool warn_of_shell_syntax(
 		return true;
 	}
 	/* A word with blanks may be a script of another kind. */
-	return strpbrk(word->text, BLANKS) == NULL && warn_of_variable(search, field, word);
+	return strpbrk(word->text, BLANKS) == NULL && warn_of_variable(search, field, word, true);
 }
 
 /* A quoted argument is what its author meant. *has_blanks: some comma of the list has one.

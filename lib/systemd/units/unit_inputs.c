@@ -6,6 +6,7 @@
 #include "core/os/text_file.h"
 #include "core/os/tls/seal.h"
 #include "store/record/input/file_options.h"
+#include "store/record/service/state_variable.h"
 #include "systemd/units/files_dir.h"
 #include "systemd/units/input_secret.h"
 #include "systemd/units/secret_env.h"
@@ -45,8 +46,13 @@ bool blx__unit_inputs_exist(const struct blx__unit_manager *manager, const char 
 char *blx__unit_input_value(const struct blx__delivery *delivery, const struct blx__files_dir *dir,
 	const struct blx__input *variable)
 {
-	return delivery->has_files ? blx__files_dir_expand(dir, variable->text)
-				   : blx__strdup(variable->text);
+	BLX__CLEANUP_FREE char *value =
+		blx__state_expand(delivery->privileges.state_directory, variable->text);
+
+	if (value == NULL) {
+		return NULL;
+	}
+	return delivery->has_files ? blx__files_dir_expand(dir, value) : blx__strdup(value);
 }
 
 /* ---- files ---------------------------------------------------------------------- */

@@ -38,6 +38,7 @@ write_site() {
 		[ "\$(id -un) \$(id -Gn)" = "shop shop certs" ]
 		grep -q '^CapEff:.*0000000000000400' /proc/self/status
 		touch "\$STATE_DIRECTORY/\$1"
+		[ "\${UPLOADS:-/var/lib/shop/up}" = /var/lib/shop/up ]
 		shift
 		exec "\${@:-true}"
 	SCRIPT
@@ -48,13 +49,14 @@ write_site() {
 		  groups: [certs]
 		  privileged_ports: true
 		  state_directory: shop
+		  env: {UPLOADS: "${STATE_DIRECTORY}/up"}
 		  secrets: {TOKEN: token}
 		  secret_env: [TOKEN]
 		services:
 		  one:
 		    <<: *all
 		    wanted: running
-		    command: [/srv/shared/has-all, one, redis-server, --port, "80", --save, ""]
+		    command: [/srv/shared/has-all, one, redis-server, --port, "80", --save, "", --dir, "${STATE_DIRECTORY}"]
 		    check: {command: [/srv/shared/has-all, check, redis-cli, -p, "80", ping], every: 2s, timeout: 60s}
 		  many:
 		    <<: *all

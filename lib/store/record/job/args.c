@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/job/args.h"
+#include "store/record/service/state_variable.h"
 
 #include "store/record/input/file_options.h"
 #include "store/record/service/unit_strings.h"
@@ -93,6 +94,12 @@ const char *blx__run_args_fault(const struct blx__run *run, const struct blx__se
 	}
 	if (memmem(run->args, sizeof run->args, FILES_WORD, strlen(FILES_WORD)) != NULL) {
 		return "an argument has " FILES_WORD
+		       ", which the host would replace; put that into the job's command";
+	}
+	if (service->state_directory[0] != '\0' &&
+		memmem(run->args, sizeof run->args, BLX__STATE_WORD, strlen(BLX__STATE_WORD)) !=
+			NULL) {
+		return "an argument has " BLX__STATE_WORD
 		       ", which the host would replace; put that into the job's command";
 	}
 	if (!blx__command_takes_args(service)) {

@@ -6,6 +6,7 @@
 #include "store/kv/path.h"
 #include "store/record/job/args.h"
 #include "store/record/service/port_variables.h"
+#include "store/record/service/state_variable.h"
 #include "store/record/table/words.h"
 
 /* A job and its service are in one Raft group, and the leader changes both in one transaction. So
@@ -41,5 +42,5 @@ const char **blx__agent_argv(const struct blx__agent_entry *entry,
 		!insert_args(entry->service, tree, words, &count)) {
 		return NULL;
 	}
-	return blx__words_argv(words, count);
+	return blx__state_expand_argv(service->state_directory, words, count);
 }

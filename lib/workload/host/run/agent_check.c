@@ -8,6 +8,7 @@
 #include "workload/host/check/prober.h"
 #include "store/record/service/health_check.h"
 #include "store/record/service/port_variables.h"
+#include "store/record/service/state_variable.h"
 #include "store/record/service/ports.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/table/words.h"
@@ -190,7 +191,8 @@ static bool begin_command(struct blx__agent_entry *entry, struct blx__agent_chec
 	if (command == NULL) {
 		return false;
 	}
-	command->argv = blx__words_argv(check->rules.command, check->rules.command_count);
+	command->argv = blx__state_expand_argv(entry->watch.privileges.state_directory,
+		check->rules.command, check->rules.command_count);
 	if (command->argv == NULL) {
 		blx__free(command);
 		return false;

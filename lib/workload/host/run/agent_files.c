@@ -9,6 +9,7 @@
 #include "store/record/input/file_options.h"
 #include "store/record/service/definition.h"
 #include "store/record/service/port_variables.h"
+#include "store/record/service/state_variable.h"
 #include "store/record/service/ports.h"
 #include "store/record/table/words.h"
 #include "workload/host/decide/reload.h"
@@ -389,7 +390,8 @@ static int update_add_test(struct update *update, const struct blx__service *ser
 	blx__ports_expand_command(service, words, service->reload_test_count);
 	memcpy(update->user, update->entry->user.wanted, sizeof update->user);
 	memcpy(update->program, update->entry->delivery.started, sizeof update->program);
-	update->test = blx__words_argv(words, service->reload_test_count);
+	update->test =
+		blx__state_expand_argv(service->state_directory, words, service->reload_test_count);
 	setup->argv = update->test;
 	setup->user = update->user[0] != '\0' ? update->user : NULL;
 	setup->program_sha256 = update->program[0] != '\0' ? update->program : NULL;

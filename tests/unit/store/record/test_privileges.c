@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/service/privileges.h"
 
+#include "core/base/mem.h"
+#include "store/record/service/state_variable.h"
+
 #include "store/record/input/delivery_parts.h"
 #include "store/record/service/definition.h"
 #include "store/record/service/former.h"
@@ -142,4 +145,20 @@ Test(privileges, only_a_secret_with_the_name_of_a_variable_becomes_one)
 	input = (struct blx__input){
 		.kind = BLX__INPUT_FILE, .name = "A", .text = "/:files/a", .is_variable = true};
 	cr_assert_eq(deliver(&input, &got), BLX_EPROTO);
+}
+
+Test(privileges, a_reference_to_the_state_directory_becomes_its_path)
+{
+	static const char words[] =
+		"/${STATE_DIRECTORY}\0\0-d=${STATE_DIRECTORY}/a:${STATE_DIRECTORY}";
+	BLX__CLEANUP_FREE const char **argv = blx__state_expand_argv("shop", words, 3);
+	BLX__CLEANUP_FREE char *value = blx__state_expand("shop", "${STATE_DIRECTORY}/up");
+	BLX__CLEANUP_FREE char *without = blx__state_expand("", "${STATE_DIRECTORY}/up");
+
+	cr_assert_str_eq(argv[0], "/${STATE_DIRECTORY}");
+	cr_assert_str_eq(argv[1], "");
+	cr_assert_str_eq(argv[2], "-d=/var/lib/shop/a:/var/lib/shop");
+	cr_assert_null(argv[3]);
+	cr_assert_str_eq(value, "/var/lib/shop/up");
+	cr_assert_str_eq(without, "${STATE_DIRECTORY}/up");
 }
