@@ -4,6 +4,8 @@
 #include "core/base/crc32c.h"
 #include "core/base/format.h"
 #include "store/record/cluster/settings.h"
+#include "store/record/deployment/copy.h"
+#include "store/record/job/job.h"
 #include "store/record/table/dict.h"
 #include "store/record/table/words.h"
 
@@ -78,6 +80,26 @@ int64_t blx__service_clearance_digest(const struct blx__service *service, const 
 	crc = blx__crc32c(crc, service->env, blx__dict_len(service->env) + 1);
 	crc = crc_of_string(crc_of_string(crc, service->unit), service->user);
 	return crc_of_string(crc_of_string(crc, service->program.sha256), runner);
+}
+
+bool blx__service_lacks_clearance(const struct blx__tree *tree, const struct blx__service *service)
+{
+	int64_t definition = blx__service_clearance_digest(service, "");
+
+	if (service->vm || blx__service_is_copy(service) || blx__service_is_job(service) ||
+		!blx__clearances_are_allowed(tree)) {
+		return false;
+	}
+	for (size_t i = 0; i < service->after_count; i++) {
+		enum blx__dependency state = blx__dependency_state(tree, service->after[i]);
+
+		if ((blx__dependency_is_barring(state) || state == BLX__DEPENDENCY_JOB_SUCCEEDED) &&
+			!blx__clearances_have(
+				&service->clearances, definition, service->after[i])) {
+			return true;
+		}
+	}
+	return false;
 }
 
 /* ---- deployments ---------------------------------------------------------------- */

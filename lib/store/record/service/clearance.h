@@ -31,6 +31,9 @@ bool blx__clearances_pass(const struct blx__clearances *clearances, int64_t defi
  * a former definition (former.h). runner is that of its VM, or empty. */
 int64_t blx__service_clearance_digest(const struct blx__service *service, const char *runner);
 
+/* Returns whether a job has yet to clear a single service that is no VM, as its record says. */
+bool blx__service_lacks_clearance(const struct blx__tree *tree, const struct blx__service *service);
+
 /* Like blx__clearances_pass(). Versions with the same definition share their clearances, so a
  * rollback, a revert, a restart and a version for new contents inherit them. */
 bool blx__version_passes(const struct blx__deployment *deployment,

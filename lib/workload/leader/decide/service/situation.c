@@ -2,6 +2,8 @@
 #include "workload/leader/decide/service/situation.h"
 
 #include "core/base/assert.h"
+#include "store/record/service/clearance.h"
+#include "store/record/table/owned.h"
 #include "workload/leader/decide/colocation/members.h"
 #include "workload/leader/decide/gates.h"
 #include "workload/leader/decide/heal.h"
@@ -211,6 +213,19 @@ static int classify_origin(struct query *query)
 								     : BLX__ORIGIN_SINGLE;
 }
 
+/* Its next start would get the former definition. The owner may not have reported that yet, so
+ * only a clearance tells the opposite. */
+static bool awaits_job(const struct query *query)
+{
+	const struct blx__tree *tree = query->scene->tree;
+	const struct blx__item *item = blx__tree_child(tree, ":services", query->service->name);
+	BLX__CLEANUP_RECORD struct blx__service *record = NULL;
+
+	return item == NULL ||
+	       blx__record_create(blx__record_of(BLX_RECORD_SERVICE), item, &record) != 0 ||
+	       blx__service_lacks_clearance(tree, record);
+}
+
 static int classify_demand(struct query *query)
 {
 	const struct blx__scene_service *service = query->service;
@@ -222,7 +237,7 @@ static int classify_demand(struct query *query)
 	if (service->needs_agreement && !query->is_final) {
 		return OPEN;
 	}
-	if (service->needs_agreement &&
+	if (service->needs_agreement && !awaits_job(query) &&
 		blx__program_on_owner(query->scene, service) == BLX__DELIVERY_PRESENT) {
 		return BLX__DEMAND_TIMEOUT;
 	}

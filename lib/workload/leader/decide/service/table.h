@@ -119,7 +119,8 @@ enum blx__origin {
 enum blx__demand {
 	BLX__DEMAND_TIMEOUT,   /* a restart with another stop timeout; the owner has the program */
 	BLX__DEMAND_PARTNER,   /* a single service is to be "together-with" one on another node */
-	BLX__DEMAND_PROGRAM,   /* such a restart, but the owner lacks the program */
+	BLX__DEMAND_PROGRAM,   /* such a restart, but the owner lacks the program, or a job holds it
+				  back */
 	BLX__DEMAND_UNCERTAIN, /* its partner is not on its node, and has none or is migrating; or a
 				* job or copy is apart from its partner */
 	BLX__DEMAND_NONE,      /* none of these */
