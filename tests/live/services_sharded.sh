@@ -39,6 +39,21 @@ host_back 3
 expect 0 "" b svc restart side --wait # so the new run of the member acts on services
 [ "$(starts)" = 2 ] || fail "web was started $(starts) times"
 
+echo "-- the group of a job confirms its success to a host, and to the leader of the deployments"
+for i in 1 2 3; do
+	printf '[Service]\nExecStart=/bin/true\n' >"$dir/h$i/units/schema.service"
+	cp "$dir/h$i/units/side.service" "$dir/h$i/units/one.service"
+	cp "$dir/h$i/units/side.service" "$dir/h$i/units/many.service"
+done
+cat >"$dir/site.yaml" <<-'YAML'
+	jobs: {schema: {unit: schema.service}}
+	services:
+	  one: {wanted: running, unit: one.service, after: [schema], stop_timeout: 300ms}
+	  many: {copies: 1, unit: many.service, after: [schema], update: {healthy_for: 0s}}
+YAML
+b apply "$dir/site.yaml" --wait >/dev/null || fail "$(b ls)"
+expect 0 "" b svc stop one --wait
+
 echo "-- its host dies while its slot moves"
 from=$(now_ms)
 expect 0 "" b shard move svc "$(located /:services/web slot)" $((3 - group))

@@ -422,8 +422,9 @@ static struct blx__image *agent_pin(void *data)
 	if (host->is_system_old && host->old != NULL) {
 		return lag_pin_system(fleet.feed.machine, host->old);
 	}
-	return host->base.image != NULL ? blx__image_ref(host->base.image)
-					: lag_pin(fleet.feed.machine, host->old, 0);
+	return host->base.image != NULL
+		       ? blx__image_ref(host->base.image)
+		       : lag_pin(fleet.feed.machine, host->old, host->current_group);
 }
 
 static struct blx__agent_shards agent_shards(void *data)
@@ -917,6 +918,13 @@ void cluster_lag(const char *host, bool lags)
 	stand_still(&known_host(host)->old, lags);
 	known_host(host)->has_doubts = false;
 	known_host(host)->is_system_old = false;
+	known_host(host)->current_group = 0;
+}
+
+void cluster_lag_beside(const char *host, const char *service)
+{
+	cluster_lag(host, true);
+	known_host(host)->current_group = lag_group_of(service);
 }
 
 void cluster_blind(bool is_blind)

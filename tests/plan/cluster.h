@@ -76,6 +76,8 @@ void cluster_elect(void);
 void cluster_shard(bool is_sharded);
 /* The host's replicas of these groups stand still, or catch up. */
 void cluster_lag(const char *host, bool lags);
+/* Likewise, except in the group of that service. */
+void cluster_lag_beside(const char *host, const char *service);
 /* The same for the replicas of all groups that a leader does not lead. */
 void cluster_blind(bool is_blind);
 /* Remembers the records. The host's member restarts with them, and they are not confirmed. */

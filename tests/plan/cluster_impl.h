@@ -80,6 +80,7 @@ struct host {
 	struct blx__saved_sources saved;
 	struct data_order data_orders[UNITS_MAX];
 	struct blx__image *old; /* owned; what its other replicas have; NULL: they are current */
+	unsigned current_group; /* one of them that does not lag; 0: none */
 	bool is_system_old;     /* it has that of the system group instead */
 	bool has_doubts;
 	bool is_outdated; /* its member takes its replica for that */

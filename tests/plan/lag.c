@@ -31,7 +31,7 @@ static void change(struct blx__image *image, const struct blx__tree *tree, const
 static void exchange(struct blx__image *image, const struct blx__tree *out,
 	const struct blx__tree *in, unsigned current)
 {
-	static const char *const dirs[] = {":placement", ":services", ":vms"};
+	static const char *const dirs[] = {":jobs", ":placement", ":services", ":vms"};
 	size_t i;
 
 	for (i = 0; i < sizeof dirs / sizeof dirs[0]; i++) {

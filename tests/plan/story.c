@@ -574,6 +574,11 @@ static void unshard(char **args)
 	cluster_shard(false);
 }
 
+static void lag_beside(char **args)
+{
+	cluster_lag_beside(args[0], args[1]);
+}
+
 static void lag(char **args)
 {
 	cluster_lag(args[0], true);
@@ -829,6 +834,7 @@ static const struct script_command phrases[] = {
 	{"given services are sharded", shard},
 	{"when services are no longer sharded", unshard},
 	{"when the replicas on * lag", lag},
+	{"when the replicas on * lag except that of *", lag_beside},
 	{"when the replicas on * catch up", catch_up},
 	{"when the leaders lose sight of each other", blind},
 	{"when the leaders see each other again", unblind},

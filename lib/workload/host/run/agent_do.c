@@ -410,6 +410,7 @@ void blx__agent_ended(struct blx__agent *agent, uint64_t number, int code)
 	agent->report.number = agent->report.number == number ? 0 : agent->report.number;
 	blx__agent_foreach_awake (entry, agent) {
 		INVARIANT(entry->report <= agent->number);
+		blx__agent_order_ended(entry, number, code);
 		if (entry->report == number) {
 			report_end(entry, code);
 			break;

@@ -634,6 +634,9 @@ void blx__agent_order_observe_jobs(
 void blx__agent_order_observe(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view);
 
+/* Takes the result of a transaction, if that has asked about one of the jobs in "after". */
+void blx__agent_order_ended(struct blx__agent_entry *entry, uint64_t number, int code);
+
 /* These follow the last poll. The report has the clearances, and the answer to a refused restart.
  */
 bool blx__agent_order_is_unreported(const struct blx__agent_entry *entry);

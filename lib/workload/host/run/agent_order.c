@@ -36,6 +36,13 @@ struct blx__agent_answer {
 	bool is_job;
 };
 
+/* With shards: the jobs whose records are known to be no older than the service's definition. */
+struct confirmations {
+	bool has[BLX__VALUES_MAX]; /* by the index of the name */
+	uint64_t number;           /* of the transaction that asks for one; 0: none */
+	size_t asked;
+};
+
 struct blx__agent_after {
 	uint64_t revision; /* of the service's record */
 	size_t count;
@@ -49,6 +56,8 @@ struct blx__agent_after {
 	bool has_new_clearance;
 	const char *bar; /* the name of the job that holds it back; NULL: none */
 	enum blx__dependency bar_state;
+
+	struct confirmations confirmations;
 };
 
 static uint64_t revision_of(const struct blx__tree *tree, const char *dir, const char *name)
@@ -100,6 +109,7 @@ static bool take_record(struct blx__agent_after *after, const struct blx__servic
 	const struct blx__item *vm_item)
 {
 	BLX__CLEANUP_RECORD struct blx__vm *vm = NULL;
+	const struct blx__agent_after before = *after;
 
 	if (vm_item != NULL &&
 		blx__record_create(blx__record_of(BLX_RECORD_VM), vm_item, &vm) != 0) {
@@ -111,6 +121,10 @@ static bool take_record(struct blx__agent_after *after, const struct blx__servic
 			blx__service_clearance_digest(service, vm != NULL ? vm->config_hash : ""),
 		.clearances = service->clearances};
 	memcpy(after->names, service->after, sizeof after->names);
+	if (after->definition == before.definition &&
+		memcmp(after->names, before.names, sizeof after->names) == 0) {
+		after->confirmations = before.confirmations;
+	}
 	if (blx__service_is_copy(service)) {
 		memcpy(after->copy_of, service->copy_of, sizeof after->copy_of);
 	}
@@ -160,6 +174,55 @@ const char (*blx__agent_after_names(struct blx__agent_entry *entry, const struct
 
 /* ---- jobs ------------------------------------------------------------------------ */
 
+/* The replica of a job's group may lag behind that of the service, and still have the outcome of
+ * the job's former definition. Returns whether the state of the name at that index is in such
+ * doubt. */
+static bool is_in_doubt(const struct blx__agent_entry *entry, const struct blx__tree *tree,
+	size_t index, enum blx__dependency state)
+{
+	return entry->agent->shards.is_sharded && !entry->after->confirmations.has[index] &&
+	       (state == BLX__DEPENDENCY_JOB_SUCCEEDED || state == BLX__DEPENDENCY_JOB_FAILED ||
+		       state == BLX__DEPENDENCY_JOB_OUTDATED) &&
+	       blx__clearances_are_allowed(tree);
+}
+
+/* Submits a transaction that has only a condition on the job's service. Unlike a read, it also
+ * waits for a transaction over groups of which this host has seen only the other part. */
+static void ask_for_confirmation(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, size_t index)
+{
+	struct blx__agent *agent = entry->agent;
+	struct confirmations *confirmations = &entry->after->confirmations;
+	const struct blx__item *item =
+		blx__tree_child(tree, BLX__AGENT_SERVICES_DIR, entry->after->names[index]);
+	struct blx__txn txn;
+
+	if (item == NULL || confirmations->number != 0 || !blx__agent_may_write(agent)) {
+		return;
+	}
+	blx__txn_init(&txn);
+	if (blx__txn_add(&txn, &(struct blx__txn_line){.kind = BLX__TXN_IF_REVISION,
+				       .key = blx__item_key(item),
+				       .key_len = item->key_len,
+				       .revision = item->mod_revision}) == 0 &&
+		agent->ops->submit(&txn, agent->number + 1, agent->data)) {
+		confirmations->number = ++agent->number;
+		confirmations->asked = index;
+		agent->under_way++;
+	}
+	blx__txn_finish(&txn);
+}
+
+void blx__agent_order_ended(struct blx__agent_entry *entry, uint64_t number, int code)
+{
+	if (entry->after != NULL && entry->after->confirmations.number == number) {
+		struct confirmations *confirmations = &entry->after->confirmations;
+
+		confirmations->number = 0;
+		confirmations->has[confirmations->asked] = code == 0;
+	}
+}
+
 /* A guest may run with another runner than its record has, and each run of a job is a new start. */
 static bool has_run(const struct blx__agent_entry *entry)
 {
@@ -167,10 +230,10 @@ static bool has_run(const struct blx__agent_entry *entry)
 	       blx__agent_has_started_definition(entry);
 }
 
-static void follow_job(
-	struct blx__agent_entry *entry, const struct blx__tree *tree, const char *name)
+static void follow_job(struct blx__agent_entry *entry, const struct blx__tree *tree, size_t index)
 {
 	struct blx__agent_after *after = entry->after;
+	const char *name = after->names[index];
 	enum blx__dependency state;
 
 	if (blx__clearances_have(&after->clearances, after->definition, name) ||
@@ -178,6 +241,10 @@ static void follow_job(
 		return;
 	}
 	state = state_of(entry->agent, tree, name);
+	if (!has_run(entry) && is_in_doubt(entry, tree, index, state)) {
+		ask_for_confirmation(entry, tree, index);
+		state = BLX__DEPENDENCY_JOB_PENDING;
+	}
 	if (state == BLX__DEPENDENCY_JOB_SUCCEEDED ||
 		(blx__dependency_is_barring(state) && has_run(entry))) {
 		blx__clearances_add(&after->clearances, after->definition, name);
@@ -207,7 +274,7 @@ void blx__agent_order_observe_jobs(
 		return;
 	}
 	for (size_t i = 0; i < entry->after->count; i++) {
-		follow_job(entry, tree, entry->after->names[i]);
+		follow_job(entry, tree, i);
 	}
 	if (wish->vm) {
 		entry->after->bar = NULL;
@@ -300,8 +367,14 @@ void blx__agent_order_observe(
 	}
 	view->awaits_dependency = !read_names(entry, tree);
 	for (size_t i = 0; !view->awaits_dependency && i < entry->after->count; i++) {
+		enum blx__dependency state = state_of(entry->agent, tree, entry->after->names[i]);
+		bool is_doubted = is_in_doubt(entry, tree, i, state);
+
 		view->dependency = entry->after->names[i];
-		view->dependency_state = state_of(entry->agent, tree, view->dependency);
+		view->dependency_state = is_doubted ? BLX__DEPENDENCY_JOB_PENDING : state;
 		view->awaits_dependency = !passes(entry, tree, view);
+		if (view->awaits_dependency && is_doubted) {
+			ask_for_confirmation(entry, tree, i);
+		}
 	}
 }

@@ -115,8 +115,10 @@ struct blx__copies {
 	struct blx__service templates[BLX__TEMPLATE_ROLES];
 	enum blx__rollout_state state;
 	enum blx__job_bar bar;
-	uint64_t rollout_cause; /* of BLX__WAIT_ROLLOUT */
-	struct blx__copy *list; /* owned */
+	bool has_new_success[BLX__VALUES_MAX]; /* by the target's "after": it has earned a clearance
+						*/
+	uint64_t rollout_cause;                /* of BLX__WAIT_ROLLOUT */
+	struct blx__copy *list;                /* owned */
 	size_t count;
 	const struct blx__scene_service *vip; /* deployment/vip.h; NULL: none */
 
@@ -302,6 +304,8 @@ enum blx__job_bar blx__rollout_bar_of(const struct blx__copies *copies);
 /* Adds the clearances that the target has earned to the record. False: the record stays as it is.
  */
 bool blx__rollout_note_clearances(struct blx__copies *copies);
+/* Makes the write of those clearances depend on the definitions of their jobs. */
+void blx__rollout_rely_on_jobs(struct blx__hand *hand, const struct blx__copies *copies);
 
 /* ---- copies.c ---- */
 

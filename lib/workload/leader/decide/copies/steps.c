@@ -50,6 +50,7 @@ void blx__copies_write_record(struct blx__copies *copies)
 	copies->is_written = true;
 	if (text != NULL) {
 		blx__hand_begin_bare(&hand, copies->scene);
+		blx__rollout_rely_on_jobs(&hand, copies);
 		rely_on_deployment(&hand, copies, text);
 		blx__hand_end(&hand, copies->moves, NULL);
 	}
