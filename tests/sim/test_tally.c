@@ -64,7 +64,7 @@ Test(tally, an_excuse_may_outlast_the_faults_only_by_its_bound)
 	pass(&f, bound_s, SIM_EXCUSE_NO_QUORUM, false);
 	pass(&f, 1, SIM_JUDGED, false);
 	pass(&f, bound_s, SIM_EXCUSE_NO_QUORUM, false);
-	pass(&f, 1, SIM_EXCUSE_NEW_LEADER, false); /* another excuse does not restart it */
+	pass(&f, 1, SIM_EXCUSE_SLOT_MOVES, false); /* another excuse does not restart it */
 	cr_assert(!f.world.failed);
 	pass(&f, 1, SIM_EXCUSE_NO_QUORUM, false);
 	cr_assert(f.world.failed);
