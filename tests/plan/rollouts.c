@@ -12,9 +12,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RUNS    12
-#define CHANGES 30
-#define HOSTS   4
+#define RUNS         12
+#define CHANGES      30
+#define HOSTS        4
+
+#define STABLE_STEPS (10 * 8 * CLUSTER_S / STEP_NS) /* ten times health.failed_after */
 
 static struct blx__rng rng;
 static const char *const hosts[HOSTS] = {"a", "b", "c", "d"};
@@ -139,6 +141,38 @@ static bool settles(void)
 	return false;
 }
 
+static bool has_lapse(const char *host)
+{
+	char path[32];
+	json_t *node;
+	const char *probation;
+	bool has;
+
+	(void)snprintf(path, sizeof path, "/:nodes/%s", host);
+	node = cluster_get(path);
+	probation = json_string_value(json_object_get(node, "probation"));
+	has = probation != NULL && strcmp(probation, "None") != 0;
+	json_decref(node);
+	return has;
+}
+
+/* The leader forgets the lapses of each host after the stable time, by one write to its node. */
+static bool forgets_lapses(void)
+{
+	int64_t left = STABLE_STEPS;
+
+	for (int i = 0; i < HOSTS; i++) {
+		while (has_lapse(hosts[i])) {
+			if (left-- == 0) {
+				fprintf(stderr, "the probation of %s does not end\n", hosts[i]);
+				return false;
+			}
+			pass(1);
+		}
+	}
+	return true;
+}
+
 static bool ends_well(void)
 {
 	uint64_t revision;
@@ -154,7 +188,7 @@ static bool ends_well(void)
 		return false;
 	}
 	set(json_pack("{s:s}", "program", draw(2) ? "/crash" : "/hang"));
-	if (!settles()) {
+	if (!settles() || !forgets_lapses()) {
 		return false;
 	}
 	pass(50);
