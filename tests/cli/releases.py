@@ -143,6 +143,44 @@ class Rollback(Releasing):
         self.apply(site("v2"))
         self.assertEqual(self.json("job", "status", "migrate")["runs"][-1]["number"], last + 1)
 
+    def edit(self, path, change):
+        """Writes what the hosts and the leader would."""
+        record = json.loads(self.blixard("kv", "get", path).out)
+        change(record)
+        self.blixard("kv", "put", path, json.dumps(record))
+
+    def renamed(self, number):
+        after = {"command": ["/opt/app"], "after": [f"mig{number}"]}
+        return {"services": {f"web{number}": {"copies": 0, **after}, f"worker{number}": {"wanted": "stopped", **after}},
+                "jobs": {f"mig{number}": {"command": ["/opt/migrate"], "suspended": True}}}
+
+    def test_a_pruned_entry_returns_with_what_has_let_it_start(self):
+        success = {"number": 1, "state": "Succeeded", "cause": "Definition", "node": "n7"}
+        self.apply(self.renamed(1))
+        self.edit("/:jobs/mig1", lambda job: job.update(runs=[success], last_run=1))
+        for path in "/:deployments/web1", "/:services/worker1":
+            self.edit(path, lambda record: record.update(clearances=["0123abcd"]))
+        self.apply(self.renamed(2), "--prune", "--stop")
+        self.rollback()
+        status = self.json("job", "status", "mig1")
+        self.assertEqual([(run["state"], run["node"]) for run in status["runs"]], [("Succeeded", "n7")])
+        self.assertEqual(status["definition_run"], 1)
+        for path in "/:deployments/web1", "/:services/worker1":
+            self.assertIn("0123abcd", json.loads(self.blixard("kv", "get", path).out)["clearances"])
+        self.assert_is(self.renamed(1))
+
+        # A job that has never succeeded gets no success, and neither does another definition.
+        self.rollback("--to", "2")
+        self.assertEqual(self.json("job", "status", "mig2")["runs"], [])
+        self.rollback("--to", "1")
+        self.assertEqual(self.json("job", "status", "mig1")["definition_run"], 1)
+        other = self.renamed(1)
+        other["jobs"]["mig1"]["command"] = ["/opt/other"]
+        target = self.apply(other)["release"]
+        self.apply(self.renamed(2), "--prune", "--stop")
+        self.rollback("--to", str(target))
+        self.assertEqual(self.json("job", "status", "mig1")["runs"], [])
+
     def test_a_second_one_needs_its_target(self):
         self.assertIn("no release is kept", self.refused(code=4))
         self.apply(site("v1"))

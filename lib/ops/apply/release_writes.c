@@ -50,7 +50,8 @@ static json_t *definition_of(struct writing *writing, const json_t *entry)
 	json_t *definition = text != NULL ? json_loads(text, 0, NULL) : NULL;
 
 	writing->failed |= text != NULL && definition == NULL;
-	(void)json_object_del(definition, "run"); /* a rollback has added it */
+	(void)json_object_del(definition, "run"); /* a rollback has added these */
+	(void)json_object_del(definition, "past");
 	return definition;
 }
 
@@ -117,6 +118,54 @@ static void change_note_version(
 	json_decref(record);
 }
 
+/* Returns the latest success of each definition in the history of a job. A run without the digest
+ * of its definition counts only as the last one. NULL: out of memory. */
+static json_t *successes_of(const json_t *job)
+{
+	const json_t *runs = json_object_get(job, "runs");
+	json_t *successes = json_array();
+
+	for (size_t i = json_array_size(runs); successes != NULL && i-- > 0;) {
+		json_t *run = json_array_get(runs, i);
+		const json_t *definition = json_object_get(run, "definition");
+		bool counts = blx__field_is(run, "state", "Succeeded") &&
+			      json_object_get(run, "args") == NULL &&
+			      (definition != NULL || i + 1 == json_array_size(runs));
+
+		for (size_t k = 0; counts && k < json_array_size(successes); k++) {
+			counts = !json_equal(definition,
+				json_object_get(json_array_get(successes, k), "definition"));
+		}
+		if (counts && json_array_insert(successes, 0, run) != 0) {
+			json_decref(successes);
+			return NULL;
+		}
+	}
+	return successes;
+}
+
+/* Notes what has let services start, as far as the step may lose it: the successes of a job, or the
+ * clearances of an entry that is removed. */
+static void change_note_past(struct writing *writing, json_t *change, const struct step *step)
+{
+	size_t section = (size_t)(step->section - blx__apply_sections);
+	const json_t *stored = json_object_get(writing->plan->stored->values[section], step->name);
+	json_t *record = json_loads(blx__field_string(stored, "value"), 0, NULL);
+	json_t *past = NULL;
+
+	if (section == SECTION_JOBS) {
+		past = successes_of(record);
+		writing->failed |= past == NULL;
+	} else if (blx__field_is(change, "action", "remove")) {
+		past = json_incref(json_object_get(record, "clearances"));
+	}
+	if (json_array_size(past) > 0) {
+		writing->failed |= json_object_set(change, "past", past);
+	}
+	json_decref(past);
+	json_decref(record);
+}
+
 static void writing_add_definitions(
 	struct writing *writing, const struct step *step, json_t *change, const json_t *stopped)
 {
@@ -180,6 +229,7 @@ static void writing_add_step(
 		writing_add_contents(writing, step);
 	} else if (blx__section_rolls_back(section)) {
 		writing_add_definitions(writing, step, change, stopped);
+		change_note_past(writing, change, step);
 	}
 	if (section == SECTION_DEPLOYMENTS) {
 		change_note_version(writing, change, step, fields);

@@ -266,6 +266,30 @@ static int definition_set_wanted(const struct rollback *rollback, json_t *defini
 	return rv;
 }
 
+/* Adds what the undone releases have noted of the entry's successes or clearances, oldest first.
+ * Returns -1 if out of memory. */
+static int definition_set_past(
+	const struct rollback *rollback, json_t *definition, const json_t *history)
+{
+	json_t *all = json_array();
+	int rv = all != NULL ? 0 : -1;
+
+	for (size_t i = rollback->releases->kept; rv == 0 && i-- > 0;) {
+		int64_t number = rollback->releases->numbers[i];
+		json_t *past =
+			json_object_get(blx__release_side(history, number, SIDE_CHANGE), "past");
+
+		if (number > rollback->to && json_is_array(past)) {
+			rv = json_array_extend(all, past);
+		}
+	}
+	if (rv == 0 && json_array_size(all) > 0) {
+		rv = json_object_set(definition, "past", all);
+	}
+	json_decref(all);
+	return rv;
+}
+
 /* NULL: the value is no definition, or out of memory. */
 static json_t *entry_of(
 	const struct rollback *rollback, size_t section, const json_t *history, struct state state)
@@ -282,6 +306,7 @@ static json_t *entry_of(
 	if (json_is_object(definition) &&
 		definition_set_wanted(rollback, definition, is_job ? "suspended" : "wanted",
 			history, state.is_stored) == 0 &&
+		definition_set_past(rollback, definition, history) == 0 &&
 		(!is_job || json_object_set_new(definition, "run", json_false()) == 0)) {
 		text = blx__json_text_dump(definition, JSON_COMPACT);
 	}

@@ -264,8 +264,13 @@ static int change_merge(struct blx__deployment_edit *change, blx_error *error)
 {
 	struct blx__edit *edit = change->data;
 	json_t *wanted = json_object_get(edit->own, "wanted");
+	json_t *past = json_object_get(edit->own, "past");
 	int rv = blx__edit_take_own(edit, change->after, error);
 
+	if (rv == 0 && !edit->exists && json_is_array(past) &&
+		json_object_set(change->after, "clearances", past) != 0) {
+		return blx__edit_no_memory(error);
+	}
 	if (rv == 0 && (wanted != NULL || !edit->exists) &&
 		json_object_set_new(change->after, "wanted",
 			wanted != NULL ? json_incref(wanted) : json_string("Running")) != 0) {

@@ -245,6 +245,71 @@ static int forgo_run(struct blx__edit *edit, struct blx__job *job, blx_error *er
 	return supersede_run(edit, job, error);
 }
 
+static bool has_ended_run(const struct blx__job *job, int64_t definition)
+{
+	for (size_t i = 0; i < job->runs_count; i++) {
+		if (blx__run_has_ended(&job->runs[i]) && job->runs[i].definition == definition) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Finds the last success in "past" that counts for the definition. One without a digest is from
+ * before cluster version 7. A client has written the list, so an invalid run counts as absent. */
+static bool find_success(const json_t *past, const struct blx__job *job, int64_t definition,
+	struct blx__run *ret_run)
+{
+	for (size_t i = json_array_size(past); i-- > 0;) {
+		if (blx__record_read(&blx__run_record, json_array_get(past, i), ret_run, NULL) ==
+				0 &&
+			ret_run->state == BLX__RUN_SUCCEEDED &&
+			(job->calendar[0] != '\0' || ret_run->definition == definition ||
+				ret_run->definition == 0)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Returns a success to a history that has lost it, by a removal or by its limit. So what is after
+ * the job starts as it did, and nothing asks for the run again. */
+static int restore_success(struct blx__edit *edit, struct blx__job *job, blx_error *error)
+{
+	const json_t *past = json_object_get(edit->own, "past");
+	const char *planned = blx__edit_item(edit)->text;
+	BLX__CLEANUP_FREE struct blx__service *service = NULL;
+	struct blx__run success = {.state = BLX__RUN_SUCCEEDED};
+	struct blx__run *run;
+	int64_t definition;
+	int rv;
+
+	if (past == NULL || planned == NULL || blx__job_queue_is_full(job) ||
+		(job->calendar[0] != '\0' && job->succeeded_at != 0)) {
+		return 0;
+	}
+	service = blx__calloc(1, sizeof *service);
+	if (service == NULL) {
+		return blx__edit_no_memory(error);
+	}
+	rv = blx__record_parse(BLX_RECORD_SERVICE, planned, strlen(planned), service, error);
+	definition = blx__run_definition(&success, service);
+	blx__record_clear(BLX_RECORD_SERVICE, service);
+	if (rv != 0 || has_ended_run(job, definition) ||
+		!find_success(past, job, definition, &success)) {
+		return rv;
+	}
+	run = blx__job_queue(job, BLX__RUN_BY_DEFINITION, success.due_at);
+	run->state = BLX__RUN_SUCCEEDED;
+	run->started_at = success.started_at;
+	run->ended_at = success.ended_at;
+	run->definition = success.definition != 0 ? success.definition : definition;
+	memcpy(run->node, success.node, sizeof run->node);
+	(void)snprintf(run->detail, sizeof run->detail, "a rollback has restored this run");
+	job->succeeded_at = run->ended_at > job->succeeded_at ? run->ended_at : job->succeeded_at;
+	return 0;
+}
+
 /* A job without a calendar runs when it is new, and when its service changes. One that takes
  * arguments waits for them. */
 static int merge_into(struct blx__edit *edit, struct blx__job *jobs, blx_error *error)
@@ -264,6 +329,7 @@ static int merge_into(struct blx__edit *edit, struct blx__job *jobs, blx_error *
 		rv = json_is_false(json_object_get(edit->own, "run")) ? forgo_run(edit, job, error)
 								      : run_once(edit, job, error);
 	}
+	rv = rv != 0 ? rv : restore_success(edit, job, error);
 	rv = rv != 0 ? rv : compare(edit, edit->exists ? &jobs[0] : NULL, job, error);
 	return rv != 0 || (edit->exists && json_object_size(edit->diff) == 0)
 		       ? rv

@@ -9,6 +9,7 @@
 #include "store/record/rule/rule.h"
 #include "store/record/service/failed_nodes.h"
 #include "store/record/service/address.h"
+#include "store/record/service/clearance.h"
 #include "store/record/service/data_define.h"
 #include "store/record/service/definition.h"
 #include "store/record/service/driver_name.h"
@@ -271,6 +272,8 @@ static int merge_into(struct blx__edit *edit, union blx__definition *records, bl
 	*after = *before;
 	if (!exists && edit->kind == BLX__KIND_JOB) {
 		after->job_state = BLX__JOB_IDLE;
+	} else if (!exists) {
+		blx__clearances_read(json_object_get(edit->own, "past"), &after->clearances);
 	}
 	if (!blx__service_definition_take(edit->name, &edit->from->service, exists, after)) {
 		return say_in_use(edit, before, error);

@@ -62,6 +62,20 @@ void blx__clearances_add(struct blx__clearances *clearances, int64_t definition,
 	format_clearance(definition, job, clearances->list[clearances->count++]);
 }
 
+void blx__clearances_read(const json_t *list, struct blx__clearances *clearances)
+{
+	clearances->count = 0;
+	for (size_t i = 0; i < json_array_size(list) && clearances->count < BLX__CLEARANCES_MAX;
+		i++) {
+		const json_t *clearance = json_array_get(list, i);
+
+		if (json_string_length(clearance) == BLX__CLEARANCE_SIZE - 1) {
+			memcpy(clearances->list[clearances->count++], json_string_value(clearance),
+				BLX__CLEARANCE_SIZE);
+		}
+	}
+}
+
 bool blx__clearances_pass(const struct blx__clearances *clearances, int64_t definition,
 	bool has_run, const char *name, enum blx__dependency state)
 {
@@ -134,17 +148,6 @@ int blx__deployment_write_clearances(struct blx__deployment *deployment)
 
 void blx__deployment_read_clearances(struct blx__deployment *deployment)
 {
-	const json_t *list = json_object_get(deployment->root, CLEARANCES_KEY);
-	struct blx__clearances *clearances = &deployment->clearances;
-
-	clearances->count = 0;
-	for (size_t i = 0; i < json_array_size(list) && clearances->count < BLX__CLEARANCES_MAX;
-		i++) {
-		const json_t *clearance = json_array_get(list, i);
-
-		if (json_string_length(clearance) == BLX__CLEARANCE_SIZE - 1) {
-			memcpy(clearances->list[clearances->count++], json_string_value(clearance),
-				BLX__CLEARANCE_SIZE);
-		}
-	}
+	blx__clearances_read(
+		json_object_get(deployment->root, CLEARANCES_KEY), &deployment->clearances);
 }

@@ -21,6 +21,9 @@ bool blx__clearances_have(
 	const struct blx__clearances *clearances, int64_t definition, const char *job);
 void blx__clearances_add(struct blx__clearances *clearances, int64_t definition, const char *job);
 
+/* Replaces them by those of a JSON list, which may be NULL. An invalid one counts as absent. */
+void blx__clearances_read(const json_t *list, struct blx__clearances *clearances);
+
 /* Returns whether a start goes on although the name in its "after" has that state. has_run: the
  * definition is known to have run, which stands for a clearance that an earlier version has not
  * written. Only a clearance tells that an absent name was that of a job. */
