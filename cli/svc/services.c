@@ -271,6 +271,15 @@ static const char *pending_restart_of(const struct ctx *ctx, const json_t *servi
 	if (status_has_text(service, "copy_of")) {
 		return "restart pending: it runs with an older one, until a rollout replaces it";
 	}
+	if (status_flag(service, "awaits_job")) {
+		bool is_one = status_count(service, "after") == 1;
+		const char *names = ctx_fill(ctx, service, "{after:list}");
+
+		return ctx_format(ctx,
+			"restart pending: %s %s holds the new one back; unless a run is under way, "
+			"use \"blixard job run %s\"",
+			is_one ? "the job" : "a job among", names, is_one ? names : "JOB");
+	}
 	return ctx_format(ctx,
 		"restart pending: it runs with an older one; \"blixard svc restart %s\" applies it",
 		ctx->args.words[0]);

@@ -10,6 +10,8 @@
 #include "ops/base/timeout.h"
 
 #include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
 
 struct readiness blx__unready(enum patience patience, const char *format, ...)
 {
@@ -69,6 +71,25 @@ json_t *blx__readiness_status(
 
 /* ---- services and VMs ------------------------------------------------------------- */
 
+/* The record does not say which job it is. */
+static struct readiness restart_wait_judge(const blx_record *record)
+{
+	size_t count = blx_record_count(record, "after");
+	char names[BLX_CAUSE_SIZE] = "";
+
+	if (blx_record_integer(record, "awaits_job") != 1) {
+		return blx__unready(PATIENCE_ALL, "it is about to be restarted");
+	}
+	for (size_t i = 0; i < count; i++) {
+		size_t len = strlen(names);
+
+		(void)snprintf(names + len, sizeof names - len, "%s%s", i > 0 ? ", " : "",
+			blx_record_item(record, "after", i));
+	}
+	return blx__unready(PATIENCE_ALL, "its restart waits for %s %s",
+		count == 1 ? "the job" : "a job among", names);
+}
+
 struct readiness blx__readiness_of_record(
 	struct readiness_pass *pass, const char *name, const blx_record *record)
 {
@@ -82,7 +103,7 @@ struct readiness blx__readiness_of_record(
 		/* The service of a VM learns of a restart later than the VM. */
 		return blx_record_integer(record, "restart") >
 				       blx_record_integer(record, "restarted")
-			       ? blx__unready(PATIENCE_ALL, "it is about to be restarted")
+			       ? restart_wait_judge(record)
 			       : READY;
 	}
 	return blx__unready(blx__patience_with_start(&pass->prerequisites, record, verdict.verdict),

@@ -79,6 +79,29 @@ void blx__findings_check_drain(struct exam *exam, const char *name, const json_t
 	}
 }
 
+/* Returns the only name in the service's "after", or a job among them that has failed once. The
+ * survey has no other jobs. NULL: it is not known. */
+static const char *find_holding_job(const struct exam *exam, const json_t *service)
+{
+	const json_t *jobs = json_object_get(exam->survey, "jobs");
+	const json_t *after = json_object_get(service, "after");
+
+	for (size_t i = 0; i < json_array_size(after); i++) {
+		const char *name = json_string_value(json_array_get(after, i));
+		bool is_it = json_array_size(after) == 1;
+
+		for (size_t k = 0; name != NULL && k < json_array_size(jobs); k++) {
+			const json_t *job = json_array_get(jobs, k);
+
+			is_it = is_it || (is(job, "name", name) && is(job, "calendar", ""));
+		}
+		if (is_it) {
+			return name;
+		}
+	}
+	return NULL;
+}
+
 /* A restart by hand could take away an instance that answers: a copy would get the very version or
  * contents that its rollout holds back, and a service that lacks an input would not start. */
 static void check_restart(struct exam *exam, const char *name, const json_t *service)
@@ -98,6 +121,14 @@ static void check_restart(struct exam *exam, const char *name, const json_t *ser
 		blx__exam_add(exam, WARNING, PROGRAM_LOST,
 			"the service %s keeps its former program, because its host lacks the "
 			"defined one; it cannot migrate or be restarted until a node has that",
+			name);
+	} else if (json_is_true(json_object_get(service, "awaits_job"))) {
+		const char *job = find_holding_job(exam, service);
+
+		exam->about.name = job != NULL ? job : "JOB";
+		blx__exam_add(exam, WARNING, RESTART_HELD,
+			"restart pending: %s%s holds back the new definition of the service %s",
+			job != NULL ? "the job " : "a job in its \"after\"", job != NULL ? job : "",
 			name);
 	} else {
 		blx__exam_add(exam, WARNING,

@@ -37,7 +37,8 @@ static const struct fields for_findings = {
 		"readiness", "waiver", "migration", "colocation", "address", "failed_at",
 		"reload_error"},
 	.numbers = {"failures", "stop_agreed"},
-	.flags = {"shared", "vm", "withdrawn", "maintenance", "loopback_only", "awaits_program"},
+	.flags = {"shared", "vm", "withdrawn", "maintenance", "loopback_only", "awaits_program",
+		"awaits_job"},
 	.lists = {"constraints", "left", "unreachable_ports"},
 	.objects = {"secrets", "files"}};
 
@@ -174,6 +175,9 @@ static void copy_fields(
 	}
 	for (name = fields->objects; *name != NULL; name++) {
 		copy_json(reader, record, *name, true);
+	}
+	if (fields == &for_findings) { /* otherwise it would only keep summaries apart */
+		copy_json(reader, record, "after", blx_record_integer(record, "awaits_job") == 1);
 	}
 }
 

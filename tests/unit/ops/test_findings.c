@@ -747,6 +747,10 @@ Test(findings, advice_has_real_names_and_restarts_nothing_that_could_fail)
 		{"{'services': {'db': {'restart_pending': true}}}", "\"blixard svc restart db\""},
 		{"{'services': {'db': {'restart_pending': true, 'missing_source': 'secret a'}}}",
 			"Do not restart"},
+		{"{'services': {'w': {'restart_pending': true, 'awaits_job': true, 'after': ['db', "
+		 "'m']}},"
+		 " 'jobs': [{'name': 'm'}]}",
+			"\"blixard job run m\""},
 		{"{'services': {'app.2': {'restart_pending': true, 'is_copy': true}}}",
 			"\"blixard deploy status app\""},
 		{"{'services': {'db': {'reason': 'NodeSilent', 'seen_node': 'b'}}}",

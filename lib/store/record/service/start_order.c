@@ -148,7 +148,13 @@ void blx__dependency_explain(const char *name, enum blx__dependency state, char 
 
 	PRE(!blx__dependency_is_met(state));
 
-	(void)snprintf(text, size, "waits for %.63s, which %s", name, texts[state]);
+	if (state == BLX__DEPENDENCY_JOB_FAILED || state == BLX__DEPENDENCY_JOB_OUTDATED) {
+		(void)snprintf(text, size,
+			"waits for %.63s, which %s; use \"blixard job run %.63s\"", name,
+			texts[state], name);
+	} else {
+		(void)snprintf(text, size, "waits for %.63s, which %s", name, texts[state]);
+	}
 }
 
 /* ---- cycles --------------------------------------------------------------------- */

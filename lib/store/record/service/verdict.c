@@ -53,6 +53,8 @@ static const struct {
 static bool is_reason_current(const struct blx__service *service)
 {
 	bool is_wanted = service->wanted == BLX_SERVICE_RUNNING;
+	/* A restart then waits for the same job. */
+	bool is_held_back = service->awaits_job && service->reason == BLX_REASON_DEPENDENCY_PENDING;
 
 	switch (service->reason) {
 	case BLX_REASON_UNIT_ACTIVE:
@@ -66,7 +68,7 @@ static bool is_reason_current(const struct blx__service *service)
 	case BLX_REASON_START_FAILED:
 	case BLX_REASON_UNIT_STOPPED:
 	case BLX_REASON_DEPENDENCY_PENDING:
-		return is_wanted && service->restart <= service->restarted &&
+		return is_wanted && (service->restart <= service->restarted || is_held_back) &&
 		       (service->seen_node[0] == '\0' ||
 			       (service->owner[0] != '\0' && service->seen != BLX_SERVICE_UNKNOWN));
 	default:

@@ -221,7 +221,10 @@ void blx__poll_add_notes(const struct blx__poll *poll, struct blx__agent_step *e
 		note_silence(poll, effects);
 		return;
 	}
-	if (effects->awaited == BLX__IF_ORDERED) {
+	/* A restart is not noted while the record says that a job holds it back. */
+	if (effects->awaited == BLX__IF_ORDERED ||
+		(effects->awaited == BLX__IF_NOTED && poll->wish->said_awaits_job &&
+			poll->view->awaits_dependency)) {
 		note_dependency(poll, effects);
 		return;
 	}

@@ -182,6 +182,7 @@ static enum blx__goal goal_of_service(const struct blx__poll *poll)
 {
 	const struct blx__agent_wish *wish = poll->wish;
 	bool awaits_program = poll->restart_wait == BLX__RESTART_WAITS_FOR_PROGRAM;
+	bool may_refuse = poll->view->lease == BLX__HOST_LEASE_VALID && !blx__poll_is_calling(poll);
 
 	if (wish->sending) {
 		return BLX__GOAL_SEND;
@@ -189,11 +190,14 @@ static enum blx__goal goal_of_service(const struct blx__poll *poll)
 	if (poll->restart_wait == BLX__RESTART_WAITS_FOR_LEADER && !wish->migrating) {
 		return BLX__GOAL_DEFER;
 	}
+	/* A job that will not succeed by itself also answers the restart of a unit that is down. */
 	if (blx__poll_is_restart_due(poll)) {
-		return BLX__GOAL_RESTART;
+		return poll->view->is_barred && poll->view->is_hopeless && may_refuse
+			       ? BLX__GOAL_REFUSE
+			       : BLX__GOAL_RESTART;
 	}
 	if (awaits_program && (poll->view->program_error != NULL || poll->view->is_hopeless) &&
-		poll->view->lease == BLX__HOST_LEASE_VALID && !blx__poll_is_calling(poll)) {
+		may_refuse) {
 		return BLX__GOAL_REFUSE;
 	}
 	if (wish->is_suspended && !is_start_pending(wish) && !blx__poll_is_restart_open(poll)) {

@@ -63,6 +63,10 @@ static const struct {
 	{"{" FAILED "}", "{}", 0, BLX_VERDICT_DOWN, "crashed"},
 	{"{" RUNS ",'withdrawn':true}", "{}", 0, BLX_VERDICT_PENDING, "it is about to be stopped"},
 
+	{"{" WANTED ",'state':'Stopped','node':'n1','owner':'n1','seen_node':'n1','seen':'Stopped',"
+	 "'restart':1,'awaits_job':true,'reason':'DependencyPending','detail':'waits for m'}",
+		"{}", 0, BLX_VERDICT_DOWN, "waits for m"},
+
 	/* An earlier fault is not the cause. */
 	{"{" FAILED ",'restart':1}", "{}", 0, BLX_VERDICT_PENDING, "n1 is restarting it"},
 	{"{" WANTED ",'state':'Running','seen_node':'n1'," SICK "}", "{}", 0, BLX_VERDICT_PENDING,
