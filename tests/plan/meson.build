@@ -60,7 +60,7 @@ foreach name : [
     'rollout-bad-host', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
     'rollout-cleared', 'rollout-cleared-hosts', 'job-after-definition', 'job-after-single', 'job-after-single-hosts',
     'job-after-lag', 'job-after-stop-timeout',
-    'job-after-restart',
+    'job-after-restart', 'job-after-inputs',
     'rollout-after', 'rollout-unchecked', 'rollout-scaled', 'rollout-missing', 'rollout-put-back',
     'rollout-contents', 'rollout-quota', 'rollout-refused', 'rollout-rollback', 'rollout-secrets', 'rollout-upgraded',
     'carrier', 'carrier-after-rollback', 'carrier-flaps', 'failover-forgives', 'last-host',

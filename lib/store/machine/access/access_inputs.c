@@ -9,6 +9,7 @@
 #include "store/record/input/inputs.h"
 #include "store/record/input/secret.h"
 #include "store/record/rule/rule.h"
+#include "store/record/service/former.h"
 
 #define NODES_DIR ":nodes"
 
@@ -66,6 +67,7 @@ struct search {
 	struct blx__json_scan scan;
 	const struct blx__changed_inputs *changed;
 	bool has_tokens; /* as in the pass */
+	bool has_former; /* the record may have a former definition, which is JSON in a string */
 	bool has_found;
 	struct blx__key input; /* if it has found one */
 };
@@ -125,6 +127,29 @@ static void search_program(struct search *search)
 	}
 }
 
+static void search_value(struct search *search);
+
+/* NOLINTNEXTLINE(misc-no-recursion): it has no former definition itself */
+static void search_former(struct search *search)
+{
+	char fields[BLX__FORMER_SIZE];
+	struct blx__json_text text = {.out = fields, .room = sizeof fields - 1};
+	struct blx__json_scan outer;
+
+	if (blx__json_next(&search->scan) != '"') {
+		(void)blx__json_skip(&search->scan);
+	} else if (blx__json_string(&search->scan, &text) && text.len > 0 &&
+		   text.len <= text.room) {
+		outer = search->scan;
+		search->scan = blx__json_scan_of(fields, text.len);
+		search->has_former = false;
+		search_value(search);
+		search->has_former = true;
+		outer.bad = search->scan.bad;
+		search->scan = outer;
+	}
+}
+
 /* A deployment has a definition in each of its versions. */
 /* NOLINTNEXTLINE(misc-no-recursion): the scan limits the depth */
 static void search_value(struct search *search)
@@ -136,7 +161,7 @@ static void search_value(struct search *search)
 		return;
 	}
 	for (size_t i = 0;; i++) {
-		char field[16] = "";
+		char field[24] = "";
 		struct blx__json_text name = {.out = field, .room = sizeof field - 1};
 
 		if (!search_enter(search, open == '{' ? '}' : ']', i, &name)) {
@@ -148,6 +173,8 @@ static void search_value(struct search *search)
 			search_dict(search, BLX__INPUT_SECRET);
 		} else if (search->has_tokens && strcmp(field, "program") == 0) {
 			search_program(search);
+		} else if (search->has_former && strcmp(field, "started_definition") == 0) {
+			search_former(search);
 		} else if (strcmp(field, "fence_secret") == 0) {
 			search_source(search, BLX__INPUT_SECRET);
 		} else if (open == '[' || strcmp(field, "versions") == 0 ||
@@ -174,6 +201,12 @@ static int stop_at_changed(enum blx__input_kind kind, const struct blx__key *key
 	return search->has_found;
 }
 
+static bool definition_has_changed(struct search *search, const json_t *definition)
+{
+	return blx__sources_each(definition, stop_at_changed, search) != 0 ||
+	       (search->has_tokens && blx__token_each(definition, stop_at_changed, search) != 0);
+}
+
 /* A client with only "write" can add a field to a service or a node that is too deep for the scan.
  * That must not hide the inputs. */
 static int search_parsed(struct search *search, const struct blx__item *item)
@@ -181,22 +214,24 @@ static int search_parsed(struct search *search, const struct blx__item *item)
 	bool is_nomem = false;
 	json_t *root = blx__json_parse(blx__item_value(item), item->value_len, 0, &is_nomem);
 	const char *secret = json_string_value(json_object_get(root, "fence_secret"));
+	json_t *former = NULL;
+	int rv = search->has_former ? blx__former_parse(root, &former) : 0;
 	struct blx__key key;
 
-	if (blx__sources_each(root, stop_at_changed, search) == 0 &&
-		(!search->has_tokens || blx__token_each(root, stop_at_changed, search) == 0) &&
+	if (!definition_has_changed(search, root) && !definition_has_changed(search, former) &&
 		secret != NULL && blx__source_key(BLX__INPUT_SECRET, secret, &key)) {
 		(void)stop_at_changed(BLX__INPUT_SECRET, &key, search);
 	}
+	json_decref(former);
 	json_decref(root);
-	return is_nomem ? BLX_ENOMEM : 0;
+	return is_nomem ? BLX_ENOMEM : rv;
 }
 
 /* JSON can spell the name of a field differently only with "\u". */
 static int search_record(struct search *search, const struct blx__item *item)
 {
 	search->has_found = false;
-	if (!has_text(item, "\"files\"") && !has_text(item, "secret") && !has_text(item, "\\u")) {
+	if (!has_text(item, "\"files") && !has_text(item, "secret") && !has_text(item, "\\u")) {
 		return 0;
 	}
 	search->scan = blx__json_scan_of(blx__item_value(item), item->value_len);
@@ -302,8 +337,8 @@ struct likeness {
 /* Sets the text of all fields that check_record() depends on. Empty: that is not known. */
 static void fields_read(const struct blx__item *item, struct blx__buf *fields)
 {
-	static const char *const names[] = {
-		"colocation", "copy_digest", "copy_of", "files", "program", "secrets", "versions"};
+	static const char *const names[] = {"colocation", "copy_digest", "copy_of", "files",
+		"program", "secrets", "started_definition", "versions"};
 	struct blx__json_scan scan = blx__json_scan_of(blx__item_value(item), item->value_len);
 	bool has_more = false;
 
@@ -312,7 +347,7 @@ static void fields_read(const struct blx__item *item, struct blx__buf *fields)
 		return;
 	}
 	for (size_t i = 0; blx__json_enter(&scan, '}', i, &has_more) && has_more; i++) {
-		char field[16] = "";
+		char field[24] = "";
 		struct blx__json_text name = {.out = field, .room = sizeof field - 1};
 		const char *start = scan.at;
 
@@ -366,7 +401,8 @@ static int check_user(struct likeness *likeness, const struct blx__pass *pass,
 int blx__access_check_inputs(const struct blx__pass *pass, const struct blx__subject *subject,
 	const struct blx__tree *tree, const struct blx__changed_inputs *changed, blx_error *error)
 {
-	struct search search = {.changed = changed, .has_tokens = pass->has_tokens};
+	struct search search = {
+		.changed = changed, .has_tokens = pass->has_tokens, .has_former = pass->has_tokens};
 	struct likeness likeness = {.is_copy = false};
 	int rv = 0;
 

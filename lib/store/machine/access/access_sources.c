@@ -5,6 +5,7 @@
 #include "store/kv/path.h"
 #include "store/record/input/inputs.h"
 #include "store/record/rule/rule.h"
+#include "store/record/service/former.h"
 
 struct check {
 	const struct blx__pass *pass;
@@ -34,6 +35,18 @@ static int check_definition(const json_t *definition, struct check *check)
 		       : blx__token_each(definition, check_source, check);
 }
 
+/* A host may start the former definition. It is as new as the tokens are. */
+static int check_former(
+	const json_t *root, int (*step)(const json_t *, struct check *), struct check *check)
+{
+	json_t *former = NULL;
+	int rv = check->pass->has_tokens ? blx__former_parse(root, &former) : 0;
+
+	rv = rv != 0 ? rv : step(former, check);
+	json_decref(former);
+	return rv;
+}
+
 /* The rules for records refuse a name that is no key. */
 static int check_colocation(const json_t *root, struct check *check)
 {
@@ -57,6 +70,7 @@ int blx__access_check_sources(const struct blx__pass *pass, const struct blx__su
 	json_t *version;
 	size_t i;
 
+	rv = rv != 0 ? rv : check_former(root, check_definition, &check);
 	rv = rv != 0 ? rv : check_colocation(root, &check);
 	json_array_foreach(json_object_get(root, "versions"), i, version)
 	{
@@ -71,14 +85,20 @@ static int check_secret(enum blx__input_kind kind, const struct blx__key *key, v
 	return kind == BLX__INPUT_SECRET ? need(data, BLX__RIGHT_SVC, key) : 0;
 }
 
+static int check_secrets(const json_t *definition, struct check *check)
+{
+	return blx__sources_each(definition, check_secret, check);
+}
+
 int blx__access_check_secrets(const struct blx__pass *pass, const struct blx__subject *subject,
 	const struct blx__item *service, blx_error *error)
 {
 	struct check check = {.pass = pass, .subject = subject, .error = error};
 	bool is_nomem = false;
 	json_t *root = blx__json_parse(blx__item_value(service), service->value_len, 0, &is_nomem);
-	int rv = is_nomem ? BLX_ENOMEM : blx__sources_each(root, check_secret, &check);
+	int rv = is_nomem ? BLX_ENOMEM : check_secrets(root, &check);
 
+	rv = rv != 0 ? rv : check_former(root, check_secrets, &check);
 	json_decref(root);
 	return rv;
 }

@@ -96,12 +96,13 @@ static bool has_former_program(const struct blx__agent_entry *entry)
 }
 
 /* False: there is none. A program must not get the command or the variables of another version. */
-static bool put_former(const struct blx__agent_entry *entry, struct blx__service *service)
+static bool put_former(const struct blx__agent_entry *entry, const struct blx__tree *tree,
+	struct blx__service *service)
 {
 	int64_t started = entry->started_with != 0 ? entry->started_with : entry->wish.started_with;
 
 	if (entry->delivery.is_recorded) {
-		return blx__former_restore(service);
+		return blx__former_restore(service, tree);
 	}
 	memcpy(service->program.sha256, entry->delivery.started, sizeof service->program.sha256);
 	return blx__service_command_digest(service) == started;
@@ -119,16 +120,17 @@ static int state_of_former(const struct blx__agent_entry *entry, const struct bl
 	if (service == NULL) {
 		return -1;
 	}
-	if (!put_former(entry, service)) {
+	if (!put_former(entry, tree, service)) {
 		return BLX__DELIVERY_UNNEEDED;
 	}
 	return blx__service_has_program(service) ? program_state(entry, service->program.sha256)
 						 : BLX__DELIVERY_PRESENT;
 }
 
-bool blx__agent_delivery_choose(const struct blx__agent_entry *entry, struct blx__service *service)
+bool blx__agent_delivery_choose(const struct blx__agent_entry *entry, const struct blx__tree *tree,
+	struct blx__service *service)
 {
-	return !entry->delivery.uses_former || put_former(entry, service);
+	return !entry->delivery.uses_former || put_former(entry, tree, service);
 }
 
 /* ---- polls and reports ------------------------------------------------------------- */

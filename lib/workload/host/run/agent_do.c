@@ -191,7 +191,7 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	if (service == NULL) {
 		return; /* the record has changed */
 	}
-	if (!blx__agent_delivery_choose(entry, service)) {
+	if (!blx__agent_delivery_choose(entry, tree, service)) {
 		blx__agent_record_destroy(service);
 		return; /* the next poll tries again */
 	}

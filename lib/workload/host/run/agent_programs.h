@@ -48,7 +48,8 @@ void blx__agent_delivery_observe(
 
 /* Call with the record for a start. Puts the former definition into it, if the last poll has found
  * that. False: out of memory. */
-bool blx__agent_delivery_choose(const struct blx__agent_entry *entry, struct blx__service *service);
+bool blx__agent_delivery_choose(const struct blx__agent_entry *entry, const struct blx__tree *tree,
+	struct blx__service *service);
 
 bool blx__agent_delivery_is_unreported(
 	const struct blx__agent_entry *entry, const struct blx__tree *tree);

@@ -148,6 +148,25 @@ Test(access_effects, the_token_of_a_download_takes_the_rights_of_a_secret, .init
 	cr_assert_eq(one(BLX__TXN_PUT, "/:services/web", DOWNLOAD("other")), 0, "%s", e.why);
 }
 
+#define FORMER                                                                                     \
+	SERVICE ",\"started_definition\":\"{\\\"files\\\":{\\\"init\\\":\\\"/:files/app/"          \
+		"init\\\"},"                                                                       \
+		"\\\"secrets\\\":{\\\"pw\\\":\\\"app/db\\\"}}\"}"
+
+Test(access_effects, the_inputs_of_a_former_definition_take_the_same_rights, .init = begin,
+	.fini = end)
+{
+	store("/:config/version", "7");
+	store("/:services/web", FORMER);
+	assert_inputs_need("/:services/web");
+	allow("/:acl/a", "/:services/**", "\"svc\"");
+	assert_inputs_need("/:secrets/app/db: ");
+	assert_refused(one(BLX__TXN_PUT, "/:services/other", FORMER), "/:secrets/app/db");
+	allow("/:acl/b", "/:secrets/app/**", "\"svc\"");
+	cr_assert_eq(one(BLX__TXN_PUT, "/:files/app/init", "id"), 0, "%s", e.why);
+	cr_assert_eq(one(BLX__TXN_PUT, "/:services/other", FORMER), 0, "%s", e.why);
+}
+
 Test(access_effects, an_unused_file_takes_only_write, .init = begin, .fini = end)
 {
 	store("/:services/web", SERVICE "," INPUTS ",\"env\":{\"files\":\"/:files/env\"}}");

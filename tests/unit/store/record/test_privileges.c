@@ -90,7 +90,7 @@ Test(privileges, a_former_definition_starts_with_its_own)
 	cr_assert_eq(blx__former_encode(&service, former), 0);
 	define(COMMAND "\"after\":[\"job\"],\"state_directory\":\"new\",\"groups\":[\"adm\"]");
 	memcpy(service.started_definition, former, sizeof former);
-	cr_assert(blx__former_restore(&service));
+	cr_assert(blx__former_restore(&service, NULL));
 	cr_assert_str_eq(service.state_directory, "old");
 	cr_assert(service.privileged_ports && service.groups_count == 0);
 }
