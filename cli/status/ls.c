@@ -157,7 +157,9 @@ static const char *job_note(
 	if (last != NULL) {
 		note = joined(ctx, note,
 			ctx_fill(ctx, last,
-				status_has_text(last, "detail")
+				status_flag(last, "superseded")
+					? "a former definition has failed in run {number}"
+				: status_has_text(last, "detail")
 					? "last run {state} at {ended_at}: {detail}"
 					: "last run {state} at {ended_at}"));
 	}
@@ -184,7 +186,7 @@ static void add_job(struct overview *overview, const json_t *job)
 			active = run;
 		}
 	}
-	shown = active != NULL ? active : last;
+	shown = active != NULL ? active : status_flag(last, "superseded") ? NULL : last;
 	row = add_row(overview, KIND_JOB, status_text(job, "name"),
 		shown != NULL ? status_text(shown, "state") : "Idle",
 		job_note(ctx, job, active, last));

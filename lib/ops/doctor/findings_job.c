@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A run that was stopped or replaced proves nothing either way. */
+/* A run that was stopped, replaced or superseded proves nothing either way. */
 const json_t *blx__job_failed_run(const json_t *job)
 {
 	const json_t *runs = json_object_get(job, "runs");
@@ -17,6 +17,9 @@ const json_t *blx__job_failed_run(const json_t *job)
 
 		if (blx__field_is(run, "state", "Succeeded")) {
 			break;
+		}
+		if (json_is_true(json_object_get(run, "superseded"))) {
+			continue;
 		}
 		if (blx__field_is(run, "state", "Failed") ||
 			blx__field_is(run, "state", "TimedOut") ||

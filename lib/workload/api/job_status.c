@@ -58,6 +58,17 @@ static const char *detail_of(const struct status *status, const struct blx__run 
 
 /* ---- describing ----------------------------------------------------------------- */
 
+/* A failure is over once the job has another definition, because no run can repeat it. A calendar
+ * or the arguments of a run ask for work whatever the definition is. */
+static bool is_superseded(const struct status *status, const struct blx__run *run)
+{
+	return status->job.calendar[0] == '\0' && blx__service_is_job(&status->service) &&
+	       (run->state == BLX__RUN_FAILED || run->state == BLX__RUN_TIMED_OUT ||
+		       run->state == BLX__RUN_LOST) &&
+	       run->args_count == 0 && run->definition != 0 &&
+	       run->definition != blx__run_definition(run, &status->service);
+}
+
 /* Returns NULL if out of memory. */
 static json_t *run_json(const struct status *status, const struct blx__run *run)
 {
@@ -68,6 +79,8 @@ static json_t *run_json(const struct status *status, const struct blx__run *run)
 	(void)json_object_del(json, "retries_left");
 	(void)json_object_del(json, "definition");
 	if (json_object_set_new(json, "detail", json_string(detail_of(status, run))) != 0 ||
+		(is_superseded(status, run) &&
+			json_object_set_new(json, "superseded", json_true()) != 0) ||
 		(!has_status && json_object_set_new(json, "exit_status", json_null()) != 0)) {
 		json_decref(json);
 		return NULL;
@@ -138,14 +151,20 @@ static int add_definition_run(const struct status *status, json_t *json)
 	return json_object_set_new(json, "definition_run", json_integer(number));
 }
 
-/* Appends the description of status->job. A list does without a further read for each job. */
+/* Appends the description of status->job. A list does without a further read for a job that is
+ * well. */
 static int describe(struct status *status, bool is_listed, json_t *all, blx_error *error)
 {
 	const struct blx__run *active = blx__job_active(&status->job);
 	bool is_starting = active != NULL && active->state == BLX__RUN_STARTING;
-	int rv = is_starting || !is_listed ? read_service(status, error) : 0;
 	json_t *json;
+	int rv = 0;
 
+	if (is_starting || !is_listed || blx__job_is_failing(&status->job)) {
+		rv = read_service(status, error);
+	} else {
+		memset(&status->service, 0, sizeof status->service);
+	}
 	if (rv != 0) {
 		return rv;
 	}

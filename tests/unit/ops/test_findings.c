@@ -134,6 +134,14 @@ Test(findings, a_node_whose_member_is_gone_needs_no_repair)
 	json_decref(survey);
 }
 
+Test(findings, the_failure_of_a_former_definition_is_over)
+{
+	assert_finds(JOB_WITH("{'number': 8, 'state': 'Failed', 'superseded': true}"), "");
+	assert_finds(
+		JOB_WITH(RUN("Failed") ", {'number': 8, 'state': 'Failed', 'superseded': true}"),
+		"job");
+}
+
 Test(findings, a_failed_job_has_its_run_its_cause_and_commands_to_paste)
 {
 	json_t *survey = JOB_WITH(RUN("Failed"));
