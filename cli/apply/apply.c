@@ -117,12 +117,13 @@ static void print_target(const json_t *plan)
 	printf("\n");
 }
 
-static void print_acts(const struct ctx *ctx, const json_t *plan, const char *key, const char *verb)
+static void print_acts(const struct ctx *ctx, const json_t *plan, const char *key, const char *verb,
+	const char *done)
 {
 	bool is_dry = opt_flag(&ctx->args, OPT_DRY_RUN);
 
 	FOREACH_ITEM (entry, json_object_get(plan, key)) {
-		out_printf("%s%s %s %s\n", is_dry ? "would " : "", is_dry ? verb : key,
+		out_printf("%s%s %s %s\n", is_dry ? "would " : "", is_dry ? verb : done,
 			status_text(entry, "kind"), status_text(entry, "name"));
 	}
 }
@@ -255,12 +256,13 @@ static void print_plan(const struct ctx *ctx, const json_t *plan)
 	if (status_has(plan, "rollback") && !is_shown) {
 		print_target(plan);
 	}
-	print_acts(ctx, plan, "stopped", "stop");
+	print_acts(ctx, plan, "stopped", "stop", "stopped");
 	for (size_t i = 0; !is_shown && i < (has_stopped ? applied : count); i++) {
 		leaves_gates |= print_change(json_array_get(changes, i));
 	}
-	print_acts(ctx, plan, "retried", "retry");
-	print_acts(ctx, plan, "restarted", "restart");
+	print_acts(ctx, plan, "retried", "retry", "retried");
+	print_acts(
+		ctx, plan, "restarted", "restart", "asked to restart"); /* a job may hold it back */
 	if (has_stopped) {
 		print_stopped(changes, applied, unknown);
 	} else {

@@ -279,10 +279,10 @@ static void tell_rollback(struct ctx *ctx, json_t *result)
 	(void)json_object_set(result, "to", json_object_get(made, "from"));
 	if (reverted != NULL) {
 		hint(ctx,
-			"deployment %s: version %s was reverted already, so this stays at version "
-			"%s; "
-			"--to goes further back",
-			name, ctx_fill(ctx, reverted, "{version}"), ctx_fill(ctx, made, "{from}"));
+			"deployment %s: version %s was reverted already, so %s; --to goes further "
+			"back",
+			name, ctx_fill(ctx, reverted, "{version}"),
+			ctx_fill(ctx, made, "version {version} only confirms version {from}"));
 		return;
 	}
 	hint(ctx, "deployment %s: %s%s%s%s", name,

@@ -318,7 +318,11 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	if (!record_is_driven(status_text(root, "manager"))) {
 		out_table_add_field(&table, "unit", status_text(root, "unit"));
 	}
-	out_table_add_field(&table, "release", release_line(ctx, root));
+	out_table_add_field(&table, "release",
+		status_has(root, "release") && status_flag(root, "restart_pending")
+			? ctx_format(ctx, "%s; defined, but its restart is pending",
+				  release_line(ctx, root))
+			: release_line(ctx, root));
 	out_table_add_field(&table, "user", user_of(ctx, root));
 	out_table_add_fields(&table, root, ownership);
 	out_table_add_field(&table, "assigned ports", assigned_ports_of(ctx, root));

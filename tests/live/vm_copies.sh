@@ -99,7 +99,7 @@ vm_is lone Running || fail "the wait has ended before the boot"
 expect 5 "n2 does not have the runner v2" lone v2 --restart
 mock lone v2 2
 expect 1 "vm lone is not ready: it runs with an older" lone v2 --wait
-expect 0 "restarted vm lone" lone v2 --restart --wait
+expect 0 "asked to restart vm lone" lone v2 --restart --wait
 [ "$(booted lone 2)" = v2 ] || fail "the old guest runs"
 b dump -o json | jq '{vms: (.vms | del(.lone))}' >"$dir/rest.json"
 expect 0 "stopped vm lone" b apply "$dir/rest.json" --prune --stop

@@ -171,7 +171,10 @@ static void restart_judge(const blx_record *record, struct readiness *readiness)
 	if (blx__field_is(last, "result", "Failed") &&
 		json_integer_value(json_object_get(last, "last")) ==
 			blx_record_integer(record, "start_request")) {
-		*readiness = blx__unready(PATIENCE_NONE, "its restart has failed: %s",
+		*readiness = blx__unready(PATIENCE_NONE, "%s: %s",
+			blx_record_integer(record, "awaits_job") == 1
+				? "it is not restarted, and keeps its former definition"
+				: "its restart has failed",
 			blx__field_string(last, "cause"));
 	}
 	json_decref(all);
