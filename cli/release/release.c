@@ -93,6 +93,7 @@ static void print_releases(const struct ctx *ctx, const json_t *root)
 	FOREACH_ITEM (release, json_object_get(root, "releases")) {
 		out_table_fill(&table, release,
 			status_has(release, "rollback_to") ? "{number} (as {rollback_to})"
+			: status_flag(release, "failed")   ? "{number} (failed)"
 							   : "{number}");
 		out_table_add(&table,
 			status_has_text(release, "label") ? status_text(release, "label") : "-");

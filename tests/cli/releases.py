@@ -209,6 +209,18 @@ class Rollback(Releasing):
             self.assertEqual(self.rollback()["rollback"], {"to": 1, "label": "", "undone": [first, first + 1]})
             self.assert_is(site("v1"))
 
+    def test_it_skips_a_release_whose_service_is_down_and_the_list_marks_that(self):
+        def worker(version, wanted):
+            self.apply({"services": {"worker": {"wanted": wanted, "command": [f"/opt/{version}"]}}})
+        worker("good", "stopped")
+        worker("bad", "running")
+        self.blixard("apply", "-", "--wait", "--timeout", "1m", stdin='{"services": {"worker": {"command": ["/opt/bad"]}}}',
+                     code=1)  # it ends when the leader has found no node
+        worker("worse", "running")
+        self.assertEqual(self.rollback("--dry-run")["rollback"]["undone"], [2, 3])
+        self.assertEqual([one["failed"] for one in self.json("release", "ls")["releases"]], [False, True, False])
+        self.assertIn("\n2 (failed) ", self.blixard("release", "ls").out)
+
     def test_it_undoes_no_release_of_others_to_get_past_a_failed_one(self):
         self.apply(site("v1"))
         self.apply(site("bad"))

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the release that has not come into force, at the moment when the next one replaces it.
- * Later the deployments may have dropped the versions that tell. */
+ * Later the records no longer tell. */
 #include "ops/apply/release_writes.h"
 
 #include "ops/apply/files.h"
 #include "ops/base/json.h"
+
+#include <blixard/blixard.h>
 
 /* Returns the change that has given the entry its last state, and sets its release. NULL: there is
  * none, or it is a rollback, which an operator has chosen. */
@@ -19,21 +21,45 @@ static const json_t *last_change(
 	return json_object_get(change, "rollback_to") == NULL ? change : NULL;
 }
 
+static int64_t earlier_of(int64_t first, int64_t number)
+{
+	return first == 0 || (number != 0 && number < first) ? number : first;
+}
+
+/* ---- deployments ------------------------------------------------------------------ */
+
 static bool has_returned(const json_t *version)
 {
 	return blx__field_is(version, "cause", "Revert") ||
 	       blx__field_is(version, "cause", "Rollback");
 }
 
+/* Returns whether the last version stems from a return past that one. */
+static bool has_left(const json_t *versions, double number)
+{
+	double next = blx__field_number(
+		json_array_get(versions, json_array_size(versions) - 1), "version");
+
+	for (size_t i = json_array_size(versions); i-- > 0 && next > number;) {
+		const json_t *version = json_array_get(versions, i);
+
+		if (blx__field_number(version, "version") == next) {
+			next = blx__field_number(version, "from");
+			if (has_returned(version) && next < number) {
+				return true;
+			}
+		}
+	}
+	return false;
+}
+
 /* Returns whether the deployment has left that version for an earlier one, or still depends on an
  * earlier one because neither it nor a later one is complete. */
 static bool is_not_in_force(const json_t *versions, double number)
 {
-	const json_t *last = json_array_get(versions, json_array_size(versions) - 1);
 	double complete = 0;
 
-	if (has_returned(last) && blx__field_number(last, "from") < number &&
-		blx__field_number(last, "version") > number) {
+	if (has_left(versions, number)) {
 		return true;
 	}
 	for (size_t i = 0; i < json_array_size(versions); i++) {
@@ -46,14 +72,10 @@ static bool is_not_in_force(const json_t *versions, double number)
 	return complete > 0 && complete < number;
 }
 
-static int64_t earlier_of(int64_t first, int64_t number)
-{
-	return first == 0 || number < first ? number : first;
-}
-
 static int64_t deployment_find_failed(
-	const struct releases *releases, const char *name, const json_t *record, int64_t first)
+	const struct releases *releases, const char *name, const json_t *record)
 {
+	int64_t first = 0;
 	const json_t *versions = json_object_get(record, "versions");
 	json_t *sources = json_object_get(json_object_get(record, "inputs"), "sources");
 	int64_t number;
@@ -62,7 +84,7 @@ static int64_t deployment_find_failed(
 	json_t *source;
 
 	if (change != NULL && is_not_in_force(versions, blx__field_number(change, "version"))) {
-		first = earlier_of(first, number);
+		first = number;
 	}
 	if (!has_returned(json_array_get(versions, json_array_size(versions) - 1))) {
 		return first;
@@ -81,21 +103,120 @@ static int64_t deployment_find_failed(
 	return first;
 }
 
+/* ---- services and jobs ------------------------------------------------------------ */
+
+/* A service that keeps crashing is up at times. change is its last one, and may be NULL. */
+static bool service_is_failing(const json_t *stored, const json_t *record, const json_t *change)
+{
+	const char *text = blx__field_string(stored, "value");
+	int verdict = BLX_VERDICT_IDLE;
+	blx_record *service = NULL;
+
+	if (!blx__field_is(record, "wanted", "Running")) {
+		return false;
+	}
+	if (blx_record_create(BLX_RECORD_SERVICE, text, strlen(text), &service, NULL) == 0) {
+		(void)blx_service_verdict(service, NULL, 0, &verdict, NULL, NULL);
+	}
+	blx_record_free(service);
+	return verdict == BLX_VERDICT_DOWN || json_is_true(json_object_get(record, "awaits_job")) ||
+	       json_is_true(json_object_get(record, "awaits_program")) ||
+	       blx__field_number(record, "reload_failed") != 0 ||
+	       (blx__field_number(record, "failures") > 1 &&
+		       !blx__field_is(record, "failed_at", blx__field_string(change, "failed_at")));
+}
+
+/* Returns whether a run has failed since the change, and none has succeeded. A run with arguments
+ * may have failed for these. */
+static bool job_is_failing(const json_t *record, const json_t *change)
+{
+	const json_t *runs = json_object_get(record, "runs");
+	bool has_failed = false;
+
+	for (size_t i = 0; i < json_array_size(runs); i++) {
+		const json_t *run = json_array_get(runs, i);
+
+		if (blx__field_number(run, "number") <= blx__field_number(change, "last_run")) {
+			continue;
+		}
+		if (blx__field_is(run, "state", "Succeeded")) {
+			return false;
+		}
+		has_failed |= json_array_size(json_object_get(run, "args")) == 0 &&
+			      (blx__field_is(run, "state", "Failed") ||
+				      blx__field_is(run, "state", "TimedOut"));
+	}
+	return has_failed;
+}
+
+/* Returns the last release that has changed a failing entry or one of its files; 0: none, or a
+ * rollback. The failure need not be that release's fault. So an older release than the latest
+ * counts only if the plan changes the entry or a file, and a rollback would thus bring it back. */
+static int64_t find_culprit(const struct plan *plan, const struct releases *releases,
+	size_t section, const char *name, json_t *files)
+{
+	int64_t last;
+	const json_t *change = last_change(releases, section, name, &last);
+	bool is_changed = blx__plan_find(plan, section, name) < plan->count;
+	const char *key;
+	json_t *path;
+
+	json_object_foreach(files, key, path)
+	{
+		char file[FILE_NAME_SIZE];
+		const json_t *of_file;
+		int64_t number;
+
+		if (!json_is_string(path) ||
+			blx__file_name(json_string_value(path), file) != NULL) {
+			continue;
+		}
+		of_file = last_change(releases, SECTION_FILES, file, &number);
+		is_changed = is_changed || blx__plan_find(plan, SECTION_FILES, file) < plan->count;
+		if (number > last) {
+			last = number;
+			change = of_file;
+		}
+	}
+	return change != NULL && (is_changed || last == blx__releases_latest(releases)) ? last : 0;
+}
+
+static int64_t entry_find_failed(
+	const struct plan *plan, const struct releases *releases, size_t section, const char *name)
+{
+	const json_t *stored = json_object_get(plan->stored->values[section], name);
+	json_t *record = json_loads(blx__field_string(stored, "value"), 0, NULL);
+	int64_t number;
+	const json_t *change = last_change(releases, section, name, &number);
+	int64_t failed = 0;
+
+	if (section == SECTION_DEPLOYMENTS) {
+		failed = deployment_find_failed(releases, name, record);
+	} else if (section == SECTION_JOBS ? job_is_failing(record, change)
+					   : service_is_failing(stored, record, change)) {
+		failed = find_culprit(
+			plan, releases, section, name, json_object_get(record, "files"));
+	}
+	json_decref(record);
+	return failed;
+}
+
 int64_t blx__release_find_failed(const struct plan *plan, const struct releases *releases)
 {
 	int64_t first = 0;
-	const char *name;
-	json_t *entry;
 
-	json_object_foreach(releases->kept > 0 ? plan->desired->entries[SECTION_DEPLOYMENTS] : NULL,
-		name, entry)
-	{
-		const json_t *stored =
-			json_object_get(plan->stored->values[SECTION_DEPLOYMENTS], name);
-		json_t *record = json_loads(blx__field_string(stored, "value"), 0, NULL);
+	for (size_t i = SECTION_SERVICES; releases->kept > 0 && i < SECTIONS; i++) {
+		const char *name;
+		json_t *stored;
 
-		first = deployment_find_failed(releases, name, record, first);
-		json_decref(record);
+		json_object_foreach(
+			blx__section_rolls_back(i) ? plan->stored->values[i] : NULL, name, stored)
+		{
+			if (blx__plan_concerns(plan, i, name)) {
+				first = earlier_of(
+					first, entry_find_failed(plan, releases, i, name));
+			}
+		}
 	}
 	return first;
 }

@@ -3,6 +3,7 @@
 
 #include "ops/apply/copies.h"
 #include "ops/apply/dump.h"
+#include "ops/apply/files.h"
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
 
@@ -39,6 +40,74 @@ static json_t *text_of(const json_t *object)
 
 	free(text);
 	return string;
+}
+
+/* ---- stored records --------------------------------------------------------------- */
+
+/* NULL: there is none. */
+static json_t *record_of(const struct plan *plan, size_t section, const char *name)
+{
+	return json_loads(
+		blx__field_string(json_object_get(plan->stored->values[section], name), "value"), 0,
+		NULL);
+}
+
+/* NULL: it has no files, which a large site need not parse its records for. */
+static json_t *record_with_files(const struct plan *plan, size_t section, const char *name)
+{
+	const json_t *stored = json_object_get(plan->stored->values[section], name);
+
+	return strstr(blx__field_string(stored, "value"), "\"files\"") != NULL
+		       ? record_of(plan, section, name)
+		       : NULL;
+}
+
+static const json_t *last_version(const json_t *record)
+{
+	const json_t *versions = json_object_get(record, "versions");
+
+	return json_array_get(versions, json_array_size(versions) - 1);
+}
+
+/* Returns whether a service or a deployment uses that file. With NULL, any file that the plan
+ * changes counts. */
+static bool uses_file(const struct plan *plan, const json_t *record, const char *wanted)
+{
+	const json_t *template = json_object_get(last_version(record), "template");
+	const char *key;
+	json_t *path;
+
+	json_object_foreach(
+		json_object_get(template != NULL ? template : record, "files"), key, path)
+	{
+		char file[FILE_NAME_SIZE];
+
+		if (json_is_string(path) && blx__file_name(json_string_value(path), file) == NULL &&
+			(wanted != NULL ? strcmp(file, wanted) == 0
+					: blx__plan_find(plan, SECTION_FILES, file) <
+						  plan->count)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+bool blx__plan_concerns(const struct plan *plan, size_t section, const char *name)
+{
+	json_t *record;
+	bool uses;
+
+	if (json_object_get(plan->desired->entries[section], name) != NULL ||
+		blx__plan_find(plan, section, name) < plan->count) {
+		return true;
+	}
+	record = json_object_size(plan->desired->entries[SECTION_FILES]) > 0
+			 ? record_with_files(plan, section, name)
+			 : NULL;
+	uses = blx__field_is(record, "copy_of", "") &&
+	       json_object_get(record, "job_state") == NULL && uses_file(plan, record, NULL);
+	json_decref(record);
+	return uses;
 }
 
 /* ---- definitions ------------------------------------------------------------------ */
@@ -103,12 +172,8 @@ static void change_note_program(
 static void change_note_version(
 	struct writing *writing, json_t *change, const struct step *step, json_t *fields)
 {
-	const json_t *stored =
-		json_object_get(writing->plan->stored->values[SECTION_DEPLOYMENTS], step->name);
-	json_t *record = json_loads(blx__field_string(stored, "value"), 0, NULL);
-	const json_t *versions = json_object_get(record, "versions");
-	json_int_t version = json_integer_value(json_object_get(
-		json_array_get(versions, json_array_size(versions) - 1), "version"));
+	json_t *record = record_of(writing->plan, SECTION_DEPLOYMENTS, step->name);
+	json_int_t version = json_integer_value(json_object_get(last_version(record), "version"));
 	size_t own = (size_t)(json_object_get(fields, "copies") != NULL) +
 		     (json_object_get(fields, "wanted") != NULL) +
 		     (json_object_get(fields, "update") != NULL);
@@ -164,6 +229,52 @@ static void change_note_past(struct writing *writing, json_t *change, const stru
 	}
 	json_decref(past);
 	json_decref(record);
+}
+
+/* Notes what sets the failures of a service or a job apart from those of its former definition. A
+ * queued run will execute the new one. */
+static void change_note_failures(
+	struct writing *writing, json_t *change, size_t section, const char *name)
+{
+	json_t *record = record_of(writing->plan, section, name);
+	json_t *failed_at = json_object_get(record, "failed_at");
+	const json_t *runs = json_object_get(record, "runs");
+
+	if (failed_at != NULL) {
+		writing->failed |= json_object_set(change, "failed_at", failed_at);
+	}
+	for (size_t i = 0; i < json_array_size(runs); i++) {
+		const json_t *run = json_array_get(runs, i);
+		json_t *number = json_object_get(run, "number");
+
+		if (number != NULL && json_object_get(run, "state") != NULL &&
+			!blx__field_is(run, "state", "Queued")) {
+			writing->failed |= json_object_set(change, "last_run", number);
+		}
+	}
+	json_decref(record);
+}
+
+/* Notes the last version of each deployment that uses a file. */
+static void change_note_users(struct writing *writing, json_t *change, const char *file)
+{
+	json_t *users = json_object();
+	const char *name;
+	json_t *stored;
+
+	json_object_foreach(writing->plan->stored->values[SECTION_DEPLOYMENTS], name, stored)
+	{
+		json_t *record = record_with_files(writing->plan, SECTION_DEPLOYMENTS, name);
+		char key[RELEASE_USER_SIZE];
+
+		if (uses_file(writing->plan, record, file)) {
+			writing->failed |= json_object_set_new(users, blx__release_user(name, key),
+				json_integer((json_int_t)blx__field_number(
+					last_version(record), "version")));
+		}
+		json_decref(record);
+	}
+	writing->failed |= json_object_set_new(change, "users", users);
 }
 
 static void writing_add_definitions(
@@ -227,12 +338,17 @@ static void writing_add_step(
 	}
 	if (section == SECTION_FILES) {
 		writing_add_contents(writing, step);
+		if (blx__field_is(planned, "action", "change")) {
+			change_note_users(writing, change, step->name);
+		}
 	} else if (blx__section_rolls_back(section)) {
 		writing_add_definitions(writing, step, change, stopped);
 		change_note_past(writing, change, step);
 	}
 	if (section == SECTION_DEPLOYMENTS) {
 		change_note_version(writing, change, step, fields);
+	} else if (section == SECTION_SERVICES || section == SECTION_JOBS) {
+		change_note_failures(writing, change, section, step->name);
 	}
 	writing_add(writing, SIDE_CHANGE, section, step->name, text_of(change));
 	json_decref(change);

@@ -14,8 +14,13 @@
 json_t *blx__release_writes(const struct plan *plan, const struct releases *releases,
 	const json_t *about, const json_t *stopped);
 
-/* Returns the earliest release whose definition or file a deployment of the plan has not taken on:
- * its version was reverted or rolled back, or is not complete. 0: there is none. */
+/* Returns the earliest release whose definition or file an entry of the plan has not taken on: the
+ * version of a deployment was reverted or rolled back, or is not complete, a service is down or
+ * held back, or a job has only failed. 0: there is none. */
 int64_t blx__release_find_failed(const struct plan *plan, const struct releases *releases);
+
+/* Returns whether the files have a stored service, deployment or job, or the plan changes it. Of
+ * a service or a deployment, a change of its file counts too. */
+bool blx__plan_concerns(const struct plan *plan, size_t section, const char *name);
 
 #endif

@@ -251,6 +251,17 @@ const json_t *blx__releases_describe(const struct releases *releases, int64_t nu
 	return NULL;
 }
 
+const char *blx__release_user(const char *name, char ret_key[RELEASE_USER_SIZE])
+{
+	uint32_t hash = 2166136261U; /* FNV-1a */
+
+	for (; *name != '\0'; name++) {
+		hash = (uint32_t)((uint64_t)(hash ^ (unsigned char)*name) * 16777619U);
+	}
+	(void)snprintf(ret_key, RELEASE_USER_SIZE, "%08" PRIx32, hash);
+	return ret_key;
+}
+
 json_t *blx__release_path(enum side side, int64_t number, size_t section, const char *name)
 {
 	return json_sprintf(RELEASES_DIR "/%s/%" PRId64 "%s/%s", side_names[side], number,

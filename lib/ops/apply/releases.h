@@ -10,6 +10,7 @@
 #define RELEASES_COUNT    RELEASES_DIR "/count"
 #define RELEASES_VERSION  7 /* of the cluster */
 #define RELEASE_LABEL_MAX 100
+#define RELEASE_USER_SIZE 9
 
 /* What a release keeps of an entry. A definition is JSON, and a file is its content. */
 enum side {
@@ -51,6 +52,10 @@ int64_t blx__releases_last_of(
 
 /* Returns the first change of a release, which describes the release like each other one. */
 const json_t *blx__releases_describe(const struct releases *releases, int64_t number);
+
+/* Returns the key of a deployment in the "users" of a file's change. That is a hash, because a
+ * reader of the file may have no right to list the deployments. */
+const char *blx__release_user(const char *name, char ret_key[RELEASE_USER_SIZE]);
 
 /* Returns the path at which a release keeps a side of an entry. NULL: out of memory. */
 json_t *blx__release_path(enum side side, int64_t number, size_t section, const char *name);

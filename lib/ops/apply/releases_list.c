@@ -4,6 +4,7 @@
 #include "ops/apply/releases.h"
 
 #include "core/base/error.h"
+#include "ops/apply/files.h"
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
 #include "ops/base/pager.h"
@@ -74,15 +75,28 @@ static json_t *changes_shown(const struct releases *releases, int64_t number)
 	return changes;
 }
 
+static bool has_failed(const struct releases *releases, int64_t number)
+{
+	for (size_t i = 0; i < releases->kept && releases->numbers[i] > number; i++) {
+		if (integer_of(blx__releases_describe(releases, releases->numbers[i]),
+			    "follows_failed") == number) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static json_t *release_shown(const struct releases *releases, int64_t number)
 {
 	const json_t *any = blx__releases_describe(releases, number);
 	json_t *to = json_object_get(any, "rollback_to");
 
-	return json_pack("{s:I, s:s, s:s, s:s, s:O?, s:o}", "number", (json_int_t)number, "label",
-		blx__field_string(any, "label"), "author", blx__field_string(any, "author"),
-		"created_at", blx__field_string(any, "created_at"), "rollback_to",
-		json_is_integer(to) ? to : NULL, "changes", changes_shown(releases, number));
+	return json_pack("{s:I, s:s, s:s, s:s, s:O?, s:b, s:o}", "number", (json_int_t)number,
+		"label", blx__field_string(any, "label"), "author",
+		blx__field_string(any, "author"), "created_at",
+		blx__field_string(any, "created_at"), "rollback_to",
+		json_is_integer(to) ? to : NULL, "failed", has_failed(releases, number), "changes",
+		changes_shown(releases, number));
 }
 
 /* ---- the release of an entry ------------------------------------------------------ */
@@ -102,10 +116,44 @@ static int64_t find_change(const struct releases *releases, const json_t *histor
 	return 0;
 }
 
-/* Returns {VERSION: release}. A revert, a rollback or a restart has the release of its source, and
- * a version for new inputs has that of the one before it. */
-static json_t *versions_shown(
-	const struct releases *releases, const json_t *history, const json_t *versions)
+/* Returns the last release that has changed a file of a version while the deployment had an earlier
+ * version; 0: none. */
+static int64_t find_file_change(
+	const struct releases *releases, const char *name, const json_t *version)
+{
+	const json_t *paths = json_object_get(version, "changed_inputs");
+	char key[RELEASE_USER_SIZE];
+
+	(void)blx__release_user(name, key);
+	for (size_t i = 0; i < releases->kept; i++) {
+		for (size_t k = 0; k < json_array_size(paths); k++) {
+			const char *path = json_string_value(json_array_get(paths, k));
+			char file[FILE_NAME_SIZE];
+			const json_t *change;
+			json_int_t before;
+
+			if (path == NULL ||
+				strncmp(path, FILES_PREFIX, strlen(FILES_PREFIX)) != 0 ||
+				blx__file_name(path, file) != NULL) {
+				continue;
+			}
+			change = blx__release_side(
+				json_object_get(releases->entries[SECTION_FILES], file),
+				releases->numbers[i], SIDE_CHANGE);
+			before = integer_of(json_object_get(change, "users"), key);
+			if (before > 0 && before < integer_of(version, "version")) {
+				return releases->numbers[i];
+			}
+		}
+	}
+	return 0;
+}
+
+/* Returns {VERSION: release}. A version that takes the content of a release's file has that
+ * release. Any other revert, rollback or restart has the release of its source, and any other
+ * version for new inputs has that of the one before it. */
+static json_t *versions_shown(const struct releases *releases, const char *name,
+	const json_t *history, const json_t *versions)
 {
 	json_t *shown = json_object();
 
@@ -115,6 +163,11 @@ static json_t *versions_shown(
 		json_int_t from = integer_of(version, "from");
 		json_int_t number = own > 0 ? find_change(releases, history, own) : 0;
 		char key[24];
+		json_int_t of_file =
+			number == 0 && (blx__field_is(version, "cause", "Inputs") ||
+					       blx__field_is(version, "cause", "Restart"))
+				? find_file_change(releases, name, version)
+				: 0;
 
 		if (number == 0 && (from != 0 || blx__field_is(version, "cause", "Inputs"))) {
 			(void)snprintf(
@@ -123,6 +176,7 @@ static json_t *versions_shown(
 			number = number == 0 && from > 0 ? find_change(releases, history, from)
 							 : number;
 		}
+		number = of_file > number ? of_file : number;
 		(void)snprintf(key, sizeof key, "%lld", (long long)own);
 		if (number != 0 && json_object_set_new(shown, key, json_integer(number)) != 0) {
 			json_decref(shown);
@@ -136,7 +190,7 @@ static json_t *versions_shown(
 static int entries_add_deployment(json_t *entries, const struct releases *releases,
 	const char *name, const json_t *history, const json_t *versions)
 {
-	json_t *shown = versions_shown(releases, history, versions);
+	json_t *shown = versions_shown(releases, name, history, versions);
 	char key[24];
 	int rv = shown != NULL ? 0 : -1;
 
@@ -152,31 +206,33 @@ static int entries_add_deployment(json_t *entries, const struct releases *releas
 	return rv;
 }
 
-static int entries_add(json_t *entries, const struct releases *releases, const json_t *deployments)
+static int entries_add(json_t *entries, const struct releases *releases, json_t *deployments)
 {
+	const char *name;
+	json_t *value;
 	int rv = 0;
 
 	for (size_t i = SECTION_SERVICES; i < SECTIONS; i++) {
-		const char *name;
-		json_t *history;
-
-		json_object_foreach(releases->entries[i], name, history)
+		json_object_foreach(
+			i != SECTION_DEPLOYMENTS ? releases->entries[i] : NULL, name, value)
 		{
-			json_int_t number = find_change(releases, history, 0);
+			json_int_t number = find_change(releases, value, 0);
 
-			if (number != 0 && i == SECTION_DEPLOYMENTS) {
-				rv |= entries_add_deployment(entries, releases, name, history,
-					json_object_get(deployments, name));
-			} else if (number != 0) {
+			if (number != 0) {
 				rv |= json_object_set_new(
 					entries, name, json_pack("{s:I}", "release", number));
 			}
 		}
 	}
+	json_object_foreach(deployments, name, value)
+	{
+		rv |= entries_add_deployment(entries, releases, name,
+			json_object_get(releases->entries[SECTION_DEPLOYMENTS], name), value);
+	}
 	return rv;
 }
 
-static json_t *releases_shown(const struct releases *releases, const json_t *deployments)
+static json_t *releases_shown(const struct releases *releases, json_t *deployments)
 {
 	json_t *root = json_pack("{s:[], s:{}}", "releases", "entries");
 	int rv = root != NULL ? entries_add(json_object_get(root, "entries"), releases, deployments)
@@ -209,18 +265,49 @@ static void history_drop_before(const struct releases *releases, json_t *history
 	}
 }
 
-/* Sets the versions of each deployment that a release has changed. */
+/* Returns whether a release has changed a file of the deployment. Those from before its creation
+ * are dropped, as above. With name NULL, any deployment counts. */
+static bool files_keep_user(const struct releases *releases, const char *name, uint64_t created)
+{
+	char key[RELEASE_USER_SIZE];
+	const char *file;
+	json_t *history;
+	bool has = false;
+
+	json_object_foreach(releases->entries[SECTION_FILES], file, history)
+	{
+		for (size_t i = 0; i < releases->kept; i++) {
+			json_t *change =
+				blx__release_side(history, releases->numbers[i], SIDE_CHANGE);
+			json_t *users = json_object_get(change, "users");
+
+			if (name == NULL) {
+				has = has || json_object_size(users) > 0;
+			} else if ((uint64_t)integer_of(change, "revision") < created) {
+				(void)json_object_del(users, blx__release_user(name, key));
+			} else {
+				has = has ||
+				      json_object_get(users, blx__release_user(name, key)) != NULL;
+			}
+		}
+	}
+	return has;
+}
+
+/* Sets the versions of each deployment that a release has changed, or whose file it has changed. */
 static int deployments_read(
 	json_t *deployments, const struct releases *releases, struct pager *pager, blx_error *error)
 {
+	bool is_needed = releases->entries[SECTION_DEPLOYMENTS] != NULL;
+	bool has_users = files_keep_user(releases, NULL, 0);
 	int rv = 0;
 
-	while (rv == 0 && releases->entries[SECTION_DEPLOYMENTS] != NULL &&
-		blx__pager_next(pager, error)) {
+	while (rv == 0 && (is_needed || has_users) && blx__pager_next(pager, error)) {
 		const blx_list_entry *entry = &pager->entry;
 		json_t *history =
 			json_object_get(releases->entries[SECTION_DEPLOYMENTS], entry->name);
-		json_t *record = history != NULL
+		bool is_user = files_keep_user(releases, entry->name, entry->create_revision);
+		json_t *record = history != NULL || is_user
 					 ? json_loadb(entry->value, entry->value_len, 0, NULL)
 					 : NULL;
 		json_t *versions = json_object_get(record, "versions");
@@ -231,7 +318,12 @@ static int deployments_read(
 		}
 		json_decref(record);
 	}
-	return blx__pager_finish(pager, rv);
+	rv = blx__pager_finish(pager, rv);
+	if (rv == BLX_EPERM && !is_needed) { /* the files alone need no right there */
+		blx_error_init(error);
+		return 0;
+	}
+	return rv;
 }
 
 int blx__releases_list(

@@ -384,6 +384,9 @@ int blx__run(struct run *run)
 	if (run->applied > 0 && run->desired->rollback != NULL) {
 		blx__run_hasten_rollouts(run);
 	}
+	if (rv == 0 && !run->opts.dry_run && run->desired->rollback != NULL) {
+		blx__run_accept_reverts(run);
+	}
 	if (rv == TRY_AGAIN) {
 		rv = run_refuse(run, BLX_EBUSY,
 			"the records keep changing, or access rules hide some of them; try again");

@@ -87,6 +87,9 @@ void blx__run_conclude_release(struct run *run);
 /* Lets the deployments of a rollback go past a pause and their canaries, as "deploy rollback" does.
  */
 void blx__run_hasten_rollouts(const struct run *run);
+/* Ends the failure of each deployment that a revert has returned to where the rollback goes. As
+ * with "deploy rollback", it gets a version that replaces no copy. */
+void blx__run_accept_reverts(const struct run *run);
 
 /* Stops what plan.stops has, and waits for that. Returns 0, or a code and run->error. */
 int blx__run_stop_pruned(struct run *run);

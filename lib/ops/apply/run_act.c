@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/error.h"
+#include "ops/apply/release_writes.h"
 #include "ops/base/json.h"
 #include "ops/base/timeout.h"
 
@@ -132,6 +133,9 @@ int blx__run_say_stops(struct run *run, int code)
 
 /* ---- rollouts --------------------------------------------------------------------- */
 
+/* The longest wait for the leader to see the files of a rollback. */
+#define ACCEPT_MS 3000
+
 /* If a request fails, the rollout goes on as any other, and a wait says what holds it up. */
 void blx__run_hasten_rollouts(const struct run *run)
 {
@@ -143,6 +147,51 @@ void blx__run_hasten_rollouts(const struct run *run)
 				run->client, step->name, run->opts.timeout_ms, NULL);
 			(void)blx_rollout_resume(
 				run->client, step->name, run->opts.timeout_ms, NULL);
+		}
+	}
+}
+
+/* Returns the version of a revert that is complete; 0: none. With needs_contents, it must have
+ * those of the store. */
+static uint64_t find_revert(const struct run *run, const char *name, bool needs_contents)
+{
+	blx_read_opts opts = {sizeof opts, .timeout_ms = run->opts.timeout_ms,
+		.consistency = BLX_READ_LINEARIZABLE};
+	char *text = NULL;
+	json_t *status = blx_deployment_status(run->client, name, &opts, &text, NULL) == 0
+				 ? json_loads(text, 0, NULL)
+				 : NULL;
+	bool is = blx__field_is(status, "rollout", "Reverted") &&
+		  json_is_true(json_object_get(status, "settled")) &&
+		  (!needs_contents ||
+			  json_array_size(json_object_get(status, "outdated_inputs")) == 0);
+	uint64_t version = is ? (uint64_t)blx__field_number(status, "version") : 0;
+
+	json_decref(status);
+	blx_free(text);
+	return version;
+}
+
+/* The wait lets the leader see the files of the run, which may need a version of their own. If a
+ * request fails, the status merely keeps telling of the failure. */
+void blx__run_accept_reverts(const struct run *run)
+{
+	const char *name;
+	json_t *stored;
+
+	json_object_foreach(run->stored.values[SECTION_DEPLOYMENTS], name, stored)
+	{
+		uint64_t version =
+			strstr(blx__field_string(stored, "value"), "\"Revert\"") != NULL &&
+					blx__plan_concerns(&run->plan, SECTION_DEPLOYMENTS, name)
+				? find_revert(run, name, false)
+				: 0;
+
+		if (version != 0 &&
+			blx_deployment_wait(run->client, name, version, ACCEPT_MS, NULL) == 0 &&
+			find_revert(run, name, true) == version) {
+			(void)blx_rollout_rollback(
+				run->client, name, version, run->opts.timeout_ms, NULL);
 		}
 	}
 }

@@ -44,6 +44,8 @@ if import('fs').is_dir(meson.project_source_root() / 'build-tools' / 'debian')
     depends: [blixard_exe, agentd_exe, helper_exe], suite: 'live', timeout: 600)
   test('live-rollbacks', find_program('releases.sh'), args: ['1'], env: fresh_env,
     depends: [blixard_exe, agentd_exe, helper_exe], suite: 'live', timeout: 400)
+  test('live-rollbacks-failures', find_program('release_failures.sh'), env: fresh_env,
+    depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 400)
   test('live-rollbacks-twenty', find_program('releases.sh'), args: ['20'], env: fresh_env,
     depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 2400)
   test('live-downloads', find_program('downloads.sh'), env: fresh_env,

@@ -7,6 +7,7 @@
 BLX_LIVE_DIR=/tmp # short, for sockets
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/hosts.sh"
+. "$(dirname "$0")/shared_run.sh"
 
 rounds=$1
 seed=${BLX_SEED:-$RANDOM}
@@ -100,17 +101,6 @@ reboot_host() { # I
 	host_boot "$1"
 	host_ready "$1"
 	host_back "$1"
-}
-
-# The hosts of the rig boot with a private /run, where a unit would not see its credentials.
-eval "plain_$(declare -f host_unit)"
-host_unit() { # I
-	local units=$dir/h$1/units
-	plain_host_unit "$1"
-	mkdir -p "$units/sysinit.target.wants"
-	printf '%s\n' '[Unit]' DefaultDependencies=no Before=sysinit.target '[Service]' Type=oneshot \
-		'ExecStart=mount --make-rshared /run' >"$units/share.service"
-	ln -s ../share.service "$units/sysinit.target.wants/"
 }
 
 hosts_up
