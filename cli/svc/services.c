@@ -276,7 +276,8 @@ static const char *pending_restart_of(const struct ctx *ctx, const json_t *servi
 		const char *names = ctx_fill(ctx, service, "{after:list}");
 
 		return ctx_format(ctx,
-			"restart pending: %s %s holds the new one back; unless a run is under way, "
+			"restart pending: %s %s holds the new one back; unless a run is in "
+			"progress, "
 			"use \"blixard job run %s\"",
 			is_one ? "the job" : "a job among", names, is_one ? names : "JOB");
 	}

@@ -213,9 +213,9 @@ static const struct {
 		"Run \"blixard svc restart NAME\", or the change applies with the next failure."},
 	[RESTART_FAILS] = {"restart-pending",
 		"Do not restart it before its secrets and files exist: it would not start."},
-	[RESTART_HELD] = {"restart-pending",
-		"See \"blixard job status NAME\". Unless a run is under way, use \"blixard job run "
-		"NAME\". A restart works only after its success."},
+	[RESTART_HELD] = {"restart-pending", "See \"blixard job status NAME\". Unless a run is in "
+					     "progress, use \"blixard job run "
+					     "NAME\". A restart works only after its success."},
 	[COPY_OUTDATED] = {"restart-pending",
 		"Leave it running: a rollout replaces it when new copies work. If they fail, "
 		"correct "
