@@ -85,8 +85,9 @@ one stop --wait >/dev/null
 one rm >/dev/null
 
 mv "$dir/good.tar.gz" "$dir/app.tar.gz"
+for i in 1 2; do host_in "$i" mv /var/lib/blixard-programs /var/lib/lost; done # or n1 fetches from n2
 for i in 1 2; do
-	host_in "$i" sh -c 'mv /var/lib/blixard-programs /var/lib/lost && systemctl restart blixard.service'
+	host_in "$i" systemctl restart blixard.service
 	host_ready "$i"
 done
 until_true 60 doctor_says "no node has the program of app"
