@@ -201,7 +201,8 @@ static const char *remark_of(const struct ctx *ctx, const json_t *record)
 		return status_has_text(record, "lease_fault")
 			       ? ctx_fill(ctx, record, "on probation, no lease: {lease_fault}")
 			       : ctx_fill(ctx, record,
-					 "on probation, kept losing its lease: {probation_cause}");
+					 "on probation, kept losing its lease; the last time: "
+					 "{probation_cause}");
 	}
 	if (status_has_text(record, "lease_fault")) {
 		return ctx_fill(ctx, record, "no lease: {lease_fault}");
