@@ -196,7 +196,7 @@ class Files(Applying):
 
     def test_a_job_is_written_before_what_is_after_it(self):
         for version in "ab":
-            def entry(**fields):
+            def entry(version=version, **fields):
                 return {"command": ["/" + version]} | fields
 
             done = self.result({
@@ -363,7 +363,8 @@ class Programs(Applying):
         with zipfile.ZipFile(self.site / "dos.zip", "w") as archive:
             archive.write(self.site / "dist/serve", "serve")
         for source, command, remedy in [
-                (packed, ["./serve"], "write ./package/serve"), (packed, ["/bin/node", "app.js"], "write package/app.js"),
+                (packed, ["./serve"], "write ./package/serve"),
+                (packed, ["/bin/node", "app.js"], "write package/app.js"),
                 ("App.ZIP", ["./serve"], "end in .zip"), ("App.ZIP", ["/bin/sh", "serve"], "end in .zip"),
                 (self.write("serve.gz", packed.read_bytes()), ["./serve.gz"], "decompress"),
                 (self.write("lfs.tgz", "version https://git-lfs.github.com/spec/v1\n"), ["./serve"], "git lfs pull"),

@@ -214,7 +214,8 @@ class Rollback(Releasing):
             self.apply({"services": {"worker": {"wanted": wanted, "command": [f"/opt/{version}"]}}})
         worker("good", "stopped")
         worker("bad", "running")
-        self.blixard("apply", "-", "--wait", "--timeout", "1m", stdin='{"services": {"worker": {"command": ["/opt/bad"]}}}',
+        self.blixard("apply", "-", "--wait", "--timeout", "1m",
+                     stdin='{"services": {"worker": {"command": ["/opt/bad"]}}}',
                      code=1)  # it ends when the leader has found no node
         worker("worse", "running")
         self.assertEqual(self.rollback("--dry-run")["rollback"]["undone"], [2, 3])

@@ -31,7 +31,8 @@ COMMON = load("common")
 def validator_of(name):
     schema = load(name)
     jsonschema.Draft7Validator.check_schema(schema)
-    resolver = jsonschema.RefResolver(f"{name}.json", schema, store={"common.json": COMMON, "apply.json": load("apply")})
+    resolver = jsonschema.RefResolver(f"{name}.json", schema,
+                                      store={"common.json": COMMON, "apply.json": load("apply")})
     return jsonschema.Draft7Validator(schema, resolver=resolver)
 
 

@@ -357,6 +357,8 @@ static void check_definition(
 				     ? json_loads(text, 0, NULL)
 				     : NULL;
 	struct check check = {run, &blx__apply_sections[section], name, definition};
+	/* "svc render" fills a plain file by itself. */
+	bool renders = definition != NULL && strstr(text, "\"render\"") != NULL;
 	const char *file;
 	json_t *path;
 
@@ -368,8 +370,7 @@ static void check_definition(
 		}
 		if (check.form.is_template) {
 			check_template(&check, json_string_value(path), entry);
-		} else if (strstr(text, "\"render\"") ==
-			   NULL) { /* "svc render" fills it by itself */
+		} else if (!renders) {
 			check_plain(&check, file, json_string_value(path), entry);
 		}
 	}

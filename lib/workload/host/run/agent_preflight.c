@@ -206,6 +206,14 @@ static void locate_program(const struct blx__agent *agent, struct blx__preflight
 	}
 }
 
+static bool is_same_run(const struct blx__preflight_run *a, const struct blx__preflight_run *b)
+{
+	return strcmp(a->manager, b->manager) == 0 && strcmp(a->unit, b->unit) == 0 &&
+	       strcmp(a->program, b->program) == 0 && strcmp(a->user, b->user) == 0 &&
+	       strcmp(a->sha256, b->sha256) == 0 && a->may_mount == b->may_mount &&
+	       blx__privileges_equal(&a->privileges, &b->privileges);
+}
+
 /* NULL: there are too many, or out of memory. */
 static struct probe *probe_get(
 	struct blx__agent *agent, const struct blx__preflight_run *run, uint64_t now_ns)
@@ -219,7 +227,7 @@ static struct probe *probe_get(
 	blx__list_foreach (at, &all->probes) {
 		struct probe *probe = probe_of(at);
 
-		if (memcmp(&probe->run, run, sizeof *run) != 0) {
+		if (!is_same_run(&probe->run, run)) {
 			continue;
 		}
 		if (probe->refused.code == 0 ||

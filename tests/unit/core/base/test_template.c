@@ -91,13 +91,15 @@ Test(template, braces_can_be_text)
 
 Test(template, a_quoted_text_can_have_closing_braces_and_any_length)
 {
+	char quoted[401];
 	char text[512];
 
 	fill("{{\"{{\"}} $labels.instance {{\"}}\"}}", 0, "{{ $labels.instance }}");
 	fill("a: {{ \"{{ printf \"%d\" $value }}\" }}}", 0, "a: {{ printf \"%d\" $value }}}");
 	fill("{{\"\"}}{{\"\"\"}}", 0, "\"");
-	(void)snprintf(text, sizeof text, "{{\"%0400d\"}}", 7);
-	fill(text, 0, strtok(strcpy((char[512]){0}, text), "{\""));
+	(void)snprintf(quoted, sizeof quoted, "%0400d", 7);
+	(void)snprintf(text, sizeof text, "{{\"%s\"}}", quoted);
+	fill(text, 0, quoted);
 	fill("{{\"a\n\"}}", BLX_EINVAL, "lacks its }}");
 	fill("{{ $labels.instance }}", BLX_EINVAL, "write it in quotes");
 }
