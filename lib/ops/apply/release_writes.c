@@ -183,6 +183,21 @@ static void change_note_version(
 	json_decref(record);
 }
 
+/* Returns the digest of the run's definition, borrowed; NULL: the job has none. */
+static json_t *digest_of(const json_t *job, const json_t *run)
+{
+	const json_t *digests = json_object_get(job, "run_digests");
+
+	for (size_t i = 0; i < json_array_size(digests); i++) {
+		const json_t *entry = json_array_get(digests, i);
+
+		if (json_equal(json_object_get(entry, "run"), json_object_get(run, "number"))) {
+			return json_object_get(entry, "digest");
+		}
+	}
+	return NULL;
+}
+
 /* Returns the latest success of each definition in the history of a job. A run without the digest
  * of its definition counts only as the last one. NULL: out of memory. */
 static json_t *successes_of(const json_t *job)
@@ -192,16 +207,18 @@ static json_t *successes_of(const json_t *job)
 
 	for (size_t i = json_array_size(runs); successes != NULL && i-- > 0;) {
 		json_t *run = json_array_get(runs, i);
-		const json_t *definition = json_object_get(run, "definition");
+		json_t *digest = digest_of(job, run);
 		bool counts = blx__field_is(run, "state", "Succeeded") &&
 			      json_object_get(run, "args") == NULL &&
-			      (definition != NULL || i + 1 == json_array_size(runs));
+			      (digest != NULL || i + 1 == json_array_size(runs));
 
 		for (size_t k = 0; counts && k < json_array_size(successes); k++) {
-			counts = !json_equal(definition,
-				json_object_get(json_array_get(successes, k), "definition"));
+			counts = !json_equal(
+				digest, json_object_get(json_array_get(successes, k), "digest"));
 		}
-		if (counts && json_array_insert(successes, 0, run) != 0) {
+		if (counts &&
+			json_array_insert_new(successes, 0,
+				json_pack("{s:O, s:O*}", "run", run, "digest", digest)) != 0) {
 			json_decref(successes);
 			return NULL;
 		}

@@ -62,11 +62,13 @@ static const char *detail_of(const struct status *status, const struct blx__run 
  * or the arguments of a run ask for work whatever the definition is. */
 static bool is_superseded(const struct status *status, const struct blx__run *run)
 {
+	int64_t digest = blx__job_digest_of(&status->job, run);
+
 	return status->job.calendar[0] == '\0' && blx__service_is_job(&status->service) &&
 	       (run->state == BLX__RUN_FAILED || run->state == BLX__RUN_TIMED_OUT ||
 		       run->state == BLX__RUN_LOST) &&
-	       run->args_count == 0 && run->definition != 0 &&
-	       run->definition != blx__run_definition(run, &status->service);
+	       run->args_count == 0 && digest != 0 &&
+	       digest != blx__run_definition(run, &status->service);
 }
 
 /* Returns NULL if out of memory. */
@@ -77,7 +79,6 @@ static json_t *run_json(const struct status *status, const struct blx__run *run)
 
 	(void)json_object_del(json, "ending");
 	(void)json_object_del(json, "retries_left");
-	(void)json_object_del(json, "definition");
 	if (json_object_set_new(json, "detail", json_string(detail_of(status, run))) != 0 ||
 		(is_superseded(status, run) &&
 			json_object_set_new(json, "superseded", json_true()) != 0) ||

@@ -248,7 +248,8 @@ static int forgo_run(struct blx__edit *edit, struct blx__job *job, blx_error *er
 static bool has_ended_run(const struct blx__job *job, int64_t definition)
 {
 	for (size_t i = 0; i < job->runs_count; i++) {
-		if (blx__run_has_ended(&job->runs[i]) && job->runs[i].definition == definition) {
+		if (blx__run_has_ended(&job->runs[i]) &&
+			blx__job_digest_of(job, &job->runs[i]) == definition) {
 			return true;
 		}
 	}
@@ -258,14 +259,17 @@ static bool has_ended_run(const struct blx__job *job, int64_t definition)
 /* Finds the last success in "past" that counts for the definition. One without a digest is from
  * before cluster version 7. A client has written the list, so an invalid run counts as absent. */
 static bool find_success(const json_t *past, const struct blx__job *job, int64_t definition,
-	struct blx__run *ret_run)
+	struct blx__run *ret_run, int64_t *ret_digest)
 {
 	for (size_t i = json_array_size(past); i-- > 0;) {
-		if (blx__record_read(&blx__run_record, json_array_get(past, i), ret_run, NULL) ==
-				0 &&
+		const json_t *success = json_array_get(past, i);
+		int64_t digest = json_integer_value(json_object_get(success, "digest"));
+		json_t *run = json_object_get(success, "run");
+
+		if (run != NULL && blx__record_read(&blx__run_record, run, ret_run, NULL) == 0 &&
 			ret_run->state == BLX__RUN_SUCCEEDED &&
-			(job->calendar[0] != '\0' || ret_run->definition == definition ||
-				ret_run->definition == 0)) {
+			(job->calendar[0] != '\0' || digest == definition || digest == 0)) {
+			*ret_digest = digest > 0 ? digest : definition;
 			return true;
 		}
 	}
@@ -282,6 +286,7 @@ static int restore_success(struct blx__edit *edit, struct blx__job *job, blx_err
 	struct blx__run success = {.state = BLX__RUN_SUCCEEDED};
 	struct blx__run *run;
 	int64_t definition;
+	int64_t digest;
 	int rv;
 
 	if (past == NULL || planned == NULL || blx__job_queue_is_full(job) ||
@@ -296,14 +301,14 @@ static int restore_success(struct blx__edit *edit, struct blx__job *job, blx_err
 	definition = blx__run_definition(&success, service);
 	blx__record_clear(BLX_RECORD_SERVICE, service);
 	if (rv != 0 || has_ended_run(job, definition) ||
-		!find_success(past, job, definition, &success)) {
+		!find_success(past, job, definition, &success, &digest)) {
 		return rv;
 	}
 	run = blx__job_queue(job, BLX__RUN_BY_DEFINITION, success.due_at);
 	run->state = BLX__RUN_SUCCEEDED;
 	run->started_at = success.started_at;
 	run->ended_at = success.ended_at;
-	run->definition = success.definition != 0 ? success.definition : definition;
+	blx__job_set_digest(job, run, digest);
 	memcpy(run->node, success.node, sizeof run->node);
 	(void)snprintf(run->detail, sizeof run->detail, "a rollback has restored this run");
 	job->succeeded_at = run->ended_at > job->succeeded_at ? run->ended_at : job->succeeded_at;

@@ -43,10 +43,17 @@ static const struct blx__field run_fields[] = {
 	{INTEGER(struct blx__run, retries_left, 0, BLX__JOB_RETRIES_MAX),
 		.since = BLX__FORMAT_RUN_ARGS},
 	{TIME(struct blx__run, retry_at), .since = BLX__FORMAT_RUN_ARGS},
-	{COUNTER(struct blx__run, definition), .since = BLX__FORMAT_CLEARANCES},
 };
 
 const struct blx__record blx__run_record = PART("a run", struct blx__run, run_fields);
+
+static const struct blx__field digest_fields[] = {
+	{COUNTER(struct blx__run_digest, run)},
+	{COUNTER(struct blx__run_digest, digest)},
+};
+
+static const struct blx__record digest_record =
+	PART("the digest of a run", struct blx__run_digest, digest_fields);
 
 static const struct blx__field job_fields[] = {
 	{TEXT(struct blx__job, calendar), .is_omitted = true, .is_parsed = true,
@@ -71,6 +78,7 @@ static const struct blx__field job_fields[] = {
 	{COUNTER(struct blx__job, skipped)},
 	{TIME(struct blx__job, skipped_at)},
 	{OBJECTS(struct blx__job, runs, &blx__run_record)},
+	{OBJECTS(struct blx__job, run_digests, &digest_record), ADDED(BLX__FORMAT_CLEARANCES)},
 };
 
 const struct blx__record blx__job_record =
@@ -295,6 +303,34 @@ int64_t blx__run_definition(const struct blx__run *run, const struct blx__servic
 	return digest_of(service, run->state == BLX__RUN_RUNNING ? service->started_with : 0);
 }
 
+int64_t blx__job_digest_of(const struct blx__job *job, const struct blx__run *run)
+{
+	for (size_t i = 0; i < job->run_digests_count; i++) {
+		if (job->run_digests[i].run == run->number) {
+			return job->run_digests[i].digest;
+		}
+	}
+	return 0;
+}
+
+void blx__job_set_digest(struct blx__job *job, const struct blx__run *run, int64_t digest)
+{
+	struct blx__run_digest kept[BLX__JOB_RUNS_MAX];
+	size_t count = 0;
+
+	PRE(run >= job->runs && run < job->runs + job->runs_count);
+
+	for (const struct blx__run *each = job->runs; each < job->runs + job->runs_count; each++) {
+		int64_t own = each == run ? digest : blx__job_digest_of(job, each);
+
+		if (own != 0) {
+			kept[count++] = (struct blx__run_digest){each->number, own};
+		}
+	}
+	memcpy(job->run_digests, kept, count * sizeof kept[0]);
+	job->run_digests_count = count;
+}
+
 const struct blx__run *blx__job_definition_run(
 	const struct blx__job *job, const struct blx__service *service)
 {
@@ -302,13 +338,14 @@ const struct blx__run *blx__job_definition_run(
 
 	for (size_t i = job->runs_count; i-- > 0;) {
 		const struct blx__run *run = &job->runs[i];
+		int64_t digest = blx__job_digest_of(job, run);
 
-		if (!blx__run_has_ended(run) || run->definition == present) {
+		if (!blx__run_has_ended(run) || digest == present) {
 			return run;
 		}
 		/* Below cluster version 7 a run has no digest, but the service has that of the
 		 * last one. A run that was stopped in the queue has none either. */
-		if (run->definition == 0 && i + 1 == job->runs_count &&
+		if (digest == 0 && i + 1 == job->runs_count &&
 			(run->state != BLX__RUN_SUCCEEDED ||
 				digest_of(service, service->started_with) == present)) {
 			return run;

@@ -53,9 +53,16 @@ struct blx__run {
 	int64_t retried;               /* attempts before the current one */
 	int64_t retries_left;          /* attempts that may follow it */
 	int64_t retry_at;    /* when the current one is due; 0: its service was told to run */
-	int64_t definition;  /* of an ended run: blx__run_definition(); 0: not known */
 	bool has_just_ended; /* in the change that is being made; it is not stored */
 };
+
+/* It is no field of the run, because clients of release 0.4 refuse a run with an unknown field. */
+struct blx__run_digest {
+	int64_t run;    /* number of an ended run */
+	int64_t digest; /* blx__run_definition() */
+};
+
+#define BLX__JOB_RUNS_MAX (BLX__JOB_HISTORY_MAX + 1 + BLX__JOB_QUEUE_MAX)
 
 enum blx__job_overlap { BLX__OVERLAP_SKIP, BLX__OVERLAP_QUEUE, BLX__OVERLAP_REPLACE };
 enum blx__job_missed { BLX__MISSED_RUN, BLX__MISSED_SKIP };
@@ -78,13 +85,21 @@ struct blx__job {
 	int64_t skipped; /* due times */
 	int64_t skipped_at;
 	size_t runs_count;
-	struct blx__run runs[BLX__JOB_HISTORY_MAX + 1 + BLX__JOB_QUEUE_MAX]; /* oldest first */
+	struct blx__run runs[BLX__JOB_RUNS_MAX]; /* oldest first */
+	size_t run_digests_count;
+	struct blx__run_digest run_digests[BLX__JOB_RUNS_MAX];
 	char *extra;
 };
 
 extern const struct blx__record blx__job_record;
 extern const struct blx__record blx__run_record;
 extern const char *const blx__run_states[];
+
+/* Returns the digest of the definition with which the ended run has run; 0: not known. */
+int64_t blx__job_digest_of(const struct blx__job *job, const struct blx__run *run);
+
+/* Sets it, and forgets the digests of the runs that have left the history. */
+void blx__job_set_digest(struct blx__job *job, const struct blx__run *run, int64_t digest);
 
 /* Returns whether the cluster version allows jobs. */
 bool blx__jobs_are_allowed(const struct blx__tree *tree);

@@ -178,11 +178,8 @@ static int check_job(const struct blx__txn_line *put, uint32_t version, blx_erro
 	bool nomem = false;
 	json_t *root = blx__json_parse(put->value, put->value_len, 0, &nomem);
 	const json_t *runs = json_object_get(root, "runs");
-	bool is_too_new = version < BLX__FORMAT_RUN_ARGS &&
-			  (json_integer_value(json_object_get(root, "retries")) != 0 ||
-				  json_array_size(runs) > BLX__JOB_HISTORY_MAX + 2);
-	const char *what =
-		version < BLX__FORMAT_RUN_ARGS ? "retries or arguments" : "such fields in its runs";
+	bool is_too_new = json_integer_value(json_object_get(root, "retries")) != 0 ||
+			  json_array_size(runs) > BLX__JOB_HISTORY_MAX + 2;
 
 	for (size_t i = 0; i < json_array_size(runs); i++) {
 		for (size_t k = 0; k < blx__run_record.count; k++) {
@@ -196,7 +193,7 @@ static int check_job(const struct blx__txn_line *put, uint32_t version, blx_erro
 	if (nomem) {
 		return blx__error_set(error, BLX_ENOMEM, "a job: out of memory");
 	}
-	return is_too_new ? refuse_for_job(put, what, error) : 0;
+	return is_too_new ? refuse_for_job(put, "retries or arguments", error) : 0;
 }
 
 static int check_commands(const struct blx__txn_line *put, int kind, const json_t *root,
@@ -297,7 +294,7 @@ int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_
 		return blx__error_set(error, BLX_EVERSION,
 			"some members are too old for jobs; upgrade all members");
 	}
-	if (version < BLX__FORMAT_CLEARANCES && put->kind == BLX__TXN_PUT &&
+	if (version < BLX__FORMAT_RUN_ARGS && put->kind == BLX__TXN_PUT &&
 		blx__job_key_is(put->key, put->key_len)) {
 		return check_job(put, version, error);
 	}

@@ -3,6 +3,8 @@
 #include "core/base/format.h"
 #include "core/base/mem.h"
 #include "store/kv/path.h"
+#include "store/record/deployment/deployment.h"
+#include "store/record/job/job.h"
 #include "store/record/table/added.h"
 #include "store/record/rule/check.h"
 #include "store/record/table/fields.h"
@@ -277,4 +279,32 @@ Test(added, only_what_the_version_lacks_is_written_back, .init = begin, .fini = 
 	cr_assert_null(strstr(text, "gate_digest"));
 	blx__free(text);
 	blx__free(service.extra);
+}
+
+/* A client of release 0.4 keeps an unknown field of a record, but refuses one inside an object. It
+ * takes an added field with such a value for an unknown one, so only those objects can grow. */
+static void expect_fixed_objects(const struct blx__record *record)
+{
+	for (const struct blx__field *field = record->fields;
+		field < record->fields + record->count; field++) {
+		if (field->of == NULL || field->is_added) {
+			continue;
+		}
+		for (size_t i = 0; i < field->of->count; i++) {
+			cr_assert(field->of->fields[i].since <= 6, "%s has the new field %s",
+				field->of->what, field->of->fields[i].name);
+		}
+		expect_fixed_objects(field->of);
+	}
+}
+
+Test(added, no_object_in_a_record_gains_a_field_that_older_clients_refuse)
+{
+	expect_fixed_objects(&blx__job_record);
+	expect_fixed_objects(&blx__deployment_record);
+	for (int kind = 0; kind < 64; kind++) {
+		if (blx__record_of(kind) != NULL) {
+			expect_fixed_objects(blx__record_of(kind));
+		}
+	}
 }

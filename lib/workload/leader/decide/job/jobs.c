@@ -75,7 +75,7 @@ static void stop_run(struct step *step, struct blx__run *run, int state, const c
 static void end_run(struct step *step, struct blx__run *run, int state, const char *detail)
 {
 	if (step->service != NULL && blx__clearances_are_allowed(step->scene->tree)) {
-		run->definition = blx__run_definition(run, step->service);
+		blx__job_set_digest(&step->job, run, blx__run_definition(run, step->service));
 	}
 	run->state = state;
 	run->ending = 0;
