@@ -81,7 +81,7 @@ shows n3 '.[] | select(.name == "web") | .to' failover n1 --dry-run
 mock web v2 "1 3"
 mock app v2 "1 2 3" "${nic[@]}" --volume var.img
 diagnosed "web cannot fail over" b
-expect 5 "its runner there is v2" b failover n1 --dry-run
+expect_soon 5 "its runner there is v2" b failover n1 --dry-run
 expect 0 "web: restarts on v2" vm upgrade --dry-run
 [ "$(booted web 1)" = v1 ] || fail "a dry run has restarted web"
 expect 0 "app: restarts on v2" vm upgrade --parallel 2
