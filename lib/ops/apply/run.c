@@ -184,29 +184,6 @@ static void run_warn_of_passed_data(struct run *run)
 
 /* ---- committing ------------------------------------------------------------------- */
 
-/* Returns whether the service of a job in the next count steps has changed since it was read. */
-static bool run_has_stale_job(const struct run *run, size_t count)
-{
-	blx_read_opts opts = {sizeof opts, .timeout_ms = run->opts.timeout_ms,
-		.consistency = BLX_READ_LINEARIZABLE};
-	bool has = false;
-
-	for (size_t i = run->applied; !has && i < run->applied + count; i++) {
-		const struct step *step = &run->plan.steps[i];
-		const json_t *read =
-			json_object_get(run->stored.values[SECTION_SERVICES], step->name);
-		char path[PLAN_PATH_SIZE];
-		blx_value *value = NULL;
-
-		(void)snprintf(path, sizeof path, "/:services/%s", step->name);
-		has = blx__section_has_jobs(step->section) && read != NULL &&
-		      blx_get(run->client, path, &opts, &value, NULL, NULL) == 0 &&
-		      blx_value_revision(value) != blx__stored_opts(read).revision;
-		blx_value_free(value);
-	}
-	return has;
-}
-
 /* Commits the next count steps. Returns TRY_AGAIN if a guard fails. */
 static int run_commit(struct run *run, const blx_txn *txn, size_t count)
 {
@@ -216,11 +193,7 @@ static int run_commit(struct run *run, const blx_txn *txn, size_t count)
 
 	opts.timeout_ms = run->opts.timeout_ms;
 	rv = blx_txn_commit(run->client, txn, &opts, &result, run->error);
-	/* With shards, the leader checks the state of a job before the guard that would fail. */
-	if (rv == BLX_EPERM && run->plan.is_sharded && run_has_stale_job(run, count)) {
-		blx_error_init(run->error);
-		rv = TRY_AGAIN;
-	} else if (rv != 0) {
+	if (rv != 0) {
 		run->unknown = run->error->outcome == BLX_OUTCOME_UNKNOWN ? count : 0;
 	} else if (blx_txn_result_succeeded(result)) {
 		run->revision = blx_txn_result_revision(result);

@@ -102,6 +102,28 @@ int blx__txn_part(const struct blx__txn_split *split, unsigned group, struct blx
 	return encode_and_finish(rv, &part, buf);
 }
 
+bool blx__txn_is_overtaken(const struct blx__txn_reader *txn, const struct blx__tree *tree)
+{
+	struct blx__txn_line line;
+	struct lines lines = {0};
+	int depth = 0;
+
+	lines_enter(&lines, txn, &txn->guards);
+	while (lines_next(&lines, &line)) {
+		const struct blx__item *item = NULL;
+
+		if (blx__txn_is_group(line.kind)) {
+			depth += line.kind == BLX__TXN_END ? -1 : 1;
+		} else if (depth == 0 && line.kind == BLX__TXN_IF_REVISION && line.revision != 0) {
+			item = blx__tree_get(tree, line.key, line.key_len);
+		}
+		if (item != NULL && item->mod_revision > line.revision) {
+			return true;
+		}
+	}
+	return false;
+}
+
 int blx__txn_branch(const struct blx__txn_reader *part, int branch, struct blx__buf *buf)
 {
 	struct blx__txn_line line;

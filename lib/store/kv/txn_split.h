@@ -55,6 +55,10 @@ void blx__txn_home_keys(const struct blx__txn_split *split, struct blx__buf *buf
 void blx__txn_results_join(
 	struct blx__span own, const struct blx__span foreign[2], struct blx__buf *buf);
 
+/* Returns whether a guard rules out the first branch for good: it asks for a revision that the tree
+ * has replaced. The tree may lag, and may lack keys, because a key's revision never goes back. */
+bool blx__txn_is_overtaken(const struct blx__txn_reader *txn, const struct blx__tree *tree);
+
 /* Appends one branch of a part as a transaction without guards. BLX_ENOMEM. */
 int blx__txn_branch(const struct blx__txn_reader *part, int branch, struct blx__buf *buf);
 

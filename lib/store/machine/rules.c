@@ -294,14 +294,17 @@ static int check_across(struct trial *trial, struct blx__item *old_item, struct 
 	return rv != 0 ? rv : note_shared_unit(trial, old_item, new_item);
 }
 
-/* The guards are left out: they may decide otherwise when the transaction is applied. */
+/* The guards are left out: they may decide otherwise when the transaction is applied. But the
+ * writes of an overtaken transaction were made from former records, and would seem to undo what
+ * members have written since. Its client must get the conflict, which it retries, and no refusal.
+ */
 int blx__rules_admit_across(const struct blx__rules_txn *txn, blx_error *error)
 {
 	struct blx__txn_reader reader;
 	int rv = blx__txn_read(txn->data, txn->len, false, &reader, error);
-	int i;
+	int i = rv == 0 && blx__txn_is_overtaken(&reader, txn->tree) ? BLX__ELSE : BLX__THEN;
 
-	for (i = BLX__THEN; rv == 0 && i <= BLX__ELSE; i++) {
+	for (; rv == 0 && i <= BLX__ELSE; i++) {
 		struct blx__rules_txn branch = *txn;
 		struct trial trial = {.txn = &branch, .check = check_across, .error = error};
 		struct blx__buf bytes = {0};

@@ -538,6 +538,63 @@ Test(rules, the_fields_of_shards_are_guarded_from_their_version_on, .init = begi
 	}
 }
 
+static void add_if_revision(const char *path, uint64_t wanted)
+{
+	struct blx__key key = key_at(path);
+	struct blx__txn_line line = line_at(BLX__TXN_IF_REVISION, &key, NULL);
+
+	line.revision = wanted;
+	cr_assert_eq(blx__txn_add(&txn, &line), 0);
+}
+
+/* Adds a write of the job's service as it was before its run, and checks all as a shard's leader.
+ */
+static int admit_former_job_across(void)
+{
+	struct blx__unit_filter units = {0};
+	struct blx__buf body = {0};
+	int rv;
+
+	add(BLX__TXN_PUT, "/:services/job", "{\"job_state\":\"Idle\",\"cpu\":2}");
+	blx__txn_encode(&txn, &body);
+	rv = blx__rules_admit_across(&(struct blx__rules_txn){.tree = tree,
+					     .revision = revision + 1,
+					     .data = body.data,
+					     .len = body.len,
+					     .units = &units},
+		&error);
+	blx__unit_filter_finish(&units);
+	blx__buf_finish(&body);
+	txn_reset(&txn);
+	return rv;
+}
+
+Test(rules, with_shards_a_write_that_a_member_has_overtaken_is_left_to_its_guard, .init = begin,
+	.fini = end)
+{
+	own("/:config/version", "7");
+	own("/:services/job", "{\"job_state\":\"Idle\"}");
+	own("/:services/job", "{\"job_state\":\"Started\"}");
+	add_if_revision("/:services/job", revision - 1);
+	cr_assert_eq(admit_former_job_across(), 0, "%s", error.message);
+
+	/* Each of these may still be applied. */
+	for (uint64_t ahead = 0; ahead < 2; ahead++) {
+		add_if_revision("/:services/job", revision + ahead);
+		cr_assert_eq(admit_former_job_across(), BLX_EPERM);
+		cr_assert_not_null(strstr(error.message, "only members write job_state"));
+	}
+	add_if_revision("/:config/version", 0);
+	cr_assert_eq(admit_former_job_across(), BLX_EPERM);
+	cr_assert_eq(blx__txn_add(&txn, &(struct blx__txn_line){.kind = BLX__TXN_NONE}), 0);
+	add_if_revision("/:services/job", revision - 1);
+	cr_assert_eq(blx__txn_add(&txn, &(struct blx__txn_line){.kind = BLX__TXN_END}), 0);
+	cr_assert_eq(admit_former_job_across(), BLX_EPERM);
+	add_if_revision("/:services/job", revision - 1);
+	cr_assert_eq(blx__txn_else(&txn), 0);
+	cr_assert_eq(admit_former_job_across(), BLX_EPERM);
+}
+
 Test(rules, only_members_write_the_cluster_version, .init = begin, .fini = end)
 {
 	cr_assert_eq(put("/:config/version", "2"), BLX_EPERM);
