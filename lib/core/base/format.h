@@ -164,6 +164,9 @@
  */
 #define BLX__FORMAT_CLEARANCES 7
 
+/* The first version with releases: record/cluster/release.h. */
+#define BLX__FORMAT_RELEASES 7
+
 /* The first version with "secret_env", and the fields of record/service/privileges.h. */
 #define BLX__FORMAT_PRIVILEGES 7
 

@@ -170,9 +170,8 @@ static void change_note_program(
 
 /* Notes the version that a deployment gets. Its own fields make no new one. */
 static void change_note_version(
-	struct writing *writing, json_t *change, const struct step *step, json_t *fields)
+	struct writing *writing, json_t *change, const json_t *record, json_t *fields)
 {
-	json_t *record = record_of(writing->plan, SECTION_DEPLOYMENTS, step->name);
 	json_int_t version = json_integer_value(json_object_get(last_version(record), "version"));
 	size_t own = (size_t)(json_object_get(fields, "copies") != NULL) +
 		     (json_object_get(fields, "wanted") != NULL) +
@@ -180,7 +179,6 @@ static void change_note_version(
 
 	version += version == 0 || json_object_size(fields) > own;
 	writing->failed |= json_object_set_new(change, "version", json_integer(version));
-	json_decref(record);
 }
 
 /* Returns the digest of the run's definition, borrowed; NULL: the job has none. */
@@ -228,11 +226,9 @@ static json_t *successes_of(const json_t *job)
 
 /* Notes what has let services start, as far as the step may lose it: the successes of a job, or the
  * clearances of an entry that is removed. */
-static void change_note_past(struct writing *writing, json_t *change, const struct step *step)
+static void change_note_past(
+	struct writing *writing, json_t *change, size_t section, const json_t *record)
 {
-	size_t section = (size_t)(step->section - blx__apply_sections);
-	const json_t *stored = json_object_get(writing->plan->stored->values[section], step->name);
-	json_t *record = json_loads(blx__field_string(stored, "value"), 0, NULL);
 	json_t *past = NULL;
 
 	if (section == SECTION_JOBS) {
@@ -245,15 +241,12 @@ static void change_note_past(struct writing *writing, json_t *change, const stru
 		writing->failed |= json_object_set(change, "past", past);
 	}
 	json_decref(past);
-	json_decref(record);
 }
 
 /* Notes what sets the failures of a service or a job apart from those of its former definition. A
  * queued run will execute the new one. */
-static void change_note_failures(
-	struct writing *writing, json_t *change, size_t section, const char *name)
+static void change_note_failures(struct writing *writing, json_t *change, const json_t *record)
 {
-	json_t *record = record_of(writing->plan, section, name);
 	json_t *failed_at = json_object_get(record, "failed_at");
 	const json_t *runs = json_object_get(record, "runs");
 
@@ -269,7 +262,6 @@ static void change_note_failures(
 			writing->failed |= json_object_set(change, "last_run", number);
 		}
 	}
-	json_decref(record);
 }
 
 /* Notes the last version of each deployment that uses a file. */
@@ -359,13 +351,16 @@ static void writing_add_step(
 			change_note_users(writing, change, step->name);
 		}
 	} else if (blx__section_rolls_back(section)) {
+		json_t *record = record_of(writing->plan, section, step->name);
+
 		writing_add_definitions(writing, step, change, stopped);
-		change_note_past(writing, change, step);
-	}
-	if (section == SECTION_DEPLOYMENTS) {
-		change_note_version(writing, change, step, fields);
-	} else if (section == SECTION_SERVICES || section == SECTION_JOBS) {
-		change_note_failures(writing, change, section, step->name);
+		change_note_past(writing, change, section, record);
+		if (section == SECTION_DEPLOYMENTS) {
+			change_note_version(writing, change, record, fields);
+		} else {
+			change_note_failures(writing, change, record);
+		}
+		json_decref(record);
 	}
 	writing_add(writing, SIDE_CHANGE, section, step->name, text_of(change));
 	json_decref(change);

@@ -7,6 +7,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/error.h"
+#include "core/base/format.h"
 #include "ops/apply/release_writes.h"
 #include "ops/base/json.h"
 #include "ops/base/status.h"
@@ -182,12 +183,12 @@ static int run_read_version(struct run *run)
 	json_t *status = NULL;
 	int rv = blx__status_read(run->client, run->opts.timeout_ms, &status, run->error);
 
-	if (rv == 0 && blx__field_number(status, "cluster_version") < RELEASES_VERSION) {
+	if (rv == 0 && blx__field_number(status, "cluster_version") < BLX__FORMAT_RELEASES) {
 		run->release.place = RELEASE_NOWHERE;
 		if (run->opts.label != NULL) {
 			(void)blx__error_set(&run->release.refusal, BLX_EVERSION,
 				"that needs cluster version %d, so upgrade all members",
-				RELEASES_VERSION);
+				BLX__FORMAT_RELEASES);
 		}
 	}
 	json_decref(status);
@@ -206,6 +207,20 @@ static int run_list_writes(struct run *run)
 	json_decref(about);
 	return release->writes != NULL ? 0
 				       : blx__error_set(run->error, BLX_ENOMEM, "out of memory");
+}
+
+/* With shards, the release would turn the transaction of one group into one over two. */
+static bool run_fits_release(const struct run *run, const json_t *writes)
+{
+	size_t bytes = 0;
+
+	for (size_t i = 0; i < run->plan.count; i++) {
+		bytes += run->plan.steps[i].bytes;
+	}
+	for (size_t i = 0; i < json_array_size(writes); i++) {
+		bytes += write_bytes(json_array_get(writes, i));
+	}
+	return run->plan.whole != NULL && !run->plan.is_sharded && bytes <= BLX_TXN_RECORDS_MAX;
 }
 
 static int run_describe(struct run *run)
@@ -229,21 +244,10 @@ static int run_describe(struct run *run)
 	}
 	release->overtaken += release->writes != NULL && count != release->earlier.count;
 	run_trim(run, 1, release->earlier.count); /* or a stray key would join this release */
+	if (!run_fits_release(run, NULL)) {
+		release->place = RELEASE_AHEAD;
+	}
 	return run_list_writes(run);
-}
-
-/* With shards, the release would turn the transaction of one group into one over two. */
-static bool run_fits_release(const struct run *run)
-{
-	size_t bytes = 0;
-
-	for (size_t i = 0; i < run->plan.count; i++) {
-		bytes += run->plan.steps[i].bytes;
-	}
-	for (size_t i = 0; i < json_array_size(run->release.writes); i++) {
-		bytes += write_bytes(json_array_get(run->release.writes, i));
-	}
-	return run->plan.whole != NULL && !run->plan.is_sharded && bytes <= BLX_TXN_RECORDS_MAX;
 }
 
 int blx__run_prepare_release(struct run *run)
@@ -260,15 +264,18 @@ int blx__run_prepare_release(struct run *run)
 	if (rv == 0 && release->place != RELEASE_NOWHERE) {
 		rv = run_describe(run);
 	}
-	if (rv == 0 && release->place == RELEASE_WITH_PLAN && run_fits_release(run)) {
+	if (rv == 0 && release->place == RELEASE_WITH_PLAN &&
+		!run_fits_release(run, release->writes)) {
+		release->place = RELEASE_AHEAD;
+		rv = run_list_writes(run); /* they now say that they are ahead */
+	}
+	if (rv == 0 && release->place == RELEASE_WITH_PLAN) {
 		txn_add_count(run->plan.whole, release);
 		for (size_t i = 0; i < json_array_size(release->writes); i++) {
 			txn_add(run->plan.whole, json_array_get(release->writes, i));
 		}
-	} else if (rv == 0 && release->place != RELEASE_NOWHERE) {
-		release->place = RELEASE_AHEAD;
-		rv = run_list_writes(run); /* they now say that they are ahead */
-		rv = rv != 0 ? rv : run_write_ahead(run);
+	} else if (rv == 0 && release->place == RELEASE_AHEAD) {
+		rv = run_write_ahead(run);
 	}
 	if (is_refusal(rv)) {
 		release->place = RELEASE_NOWHERE;

@@ -137,7 +137,7 @@ int blx__rights_of(const struct blx__tree *tree, struct blx__rights **ret_rights
 	}
 	rights->refs = 1;
 	rights->hides_kept = blx__kept_is_allowed(tree);
-	rights->has_releases = blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__RELEASES_VERSION;
+	rights->has_releases = blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_RELEASES;
 	rights->has_tokens =
 		blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_PROGRAM_TOKENS;
 	rv = rules_take(tree, rights);

@@ -13,8 +13,7 @@
 
 #include <stdbool.h>
 
-#define BLX__RELEASES_DIR     ":releases"
-#define BLX__RELEASES_VERSION 7
+#define BLX__RELEASES_DIR ":releases"
 
 enum blx__release_entry_kind {
 	BLX__RELEASE_OF_FILE,
