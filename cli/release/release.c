@@ -55,7 +55,8 @@ const char *release_line(const struct ctx *ctx, const json_t *status)
 {
 	const json_t *release = json_object_get(status, "release");
 
-	return release != NULL ? ctx_format(ctx, "%s%s", release_title(ctx, release),
+	return release != NULL ? ctx_format(ctx, "%s%s%s", release_title(ctx, release),
+					 status_flag(release, "incomplete") ? " (incomplete)" : "",
 					 ctx_fill(ctx, release, ", by {author} at {created_at}"))
 			       : "";
 }
@@ -92,9 +93,10 @@ static void print_releases(const struct ctx *ctx, const json_t *root)
 
 	FOREACH_ITEM (release, json_object_get(root, "releases")) {
 		out_table_fill(&table, release,
-			status_has(release, "rollback_to") ? "{number} (as {rollback_to})"
-			: status_flag(release, "failed")   ? "{number} (failed)"
-							   : "{number}");
+			status_flag(release, "incomplete")   ? "{number} (incomplete)"
+			: status_has(release, "rollback_to") ? "{number} (as {rollback_to})"
+			: status_flag(release, "failed")     ? "{number} (failed)"
+							     : "{number}");
 		out_table_add(&table,
 			status_has_text(release, "label") ? status_text(release, "label") : "-");
 		out_table_fill(&table, release, "{created_at}");

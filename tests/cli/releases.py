@@ -222,6 +222,39 @@ class Rollback(Releasing):
         self.assertEqual([one["failed"] for one in self.json("release", "ls")["releases"]], [False, True, False])
         self.assertIn("\n2 (failed) ", self.blixard("release", "ls").out)
 
+    def test_the_list_marks_the_latest_release_once_it_has_failed(self):
+        def failed():
+            return [one["failed"] for one in self.json("release", "ls")["releases"]]
+        self.apply(site("v1"))
+        self.apply(site("bad"))
+        self.assertEqual(failed(), [False, False])
+        self.blixard("deploy", "rollback", "app", "--to", "1")
+        self.assertEqual(failed(), [False, True])
+        self.assertIn("\n2 (failed) ", self.blixard("release", "ls").out)
+        self.rollback()
+        self.assertEqual(failed(), [False, True, False])
+        self.apply({"jobs": {"check": {"suspended": True}}})
+        self.edit("/:jobs/check", lambda job: job.update(runs=[{"number": 1, "state": "Failed"}], last_run=1))
+        self.assertEqual(failed(), [False, True, False, True])
+
+    def test_it_skips_a_release_whose_apply_has_died_before_its_plan(self):
+        def large(version):
+            return {"files": {"conf": {"content": version * 40000}}}
+        first = self.apply(large("1"))["revision"]
+        second = self.apply(large("2"))["revision"]
+        self.assertEqual([one["incomplete"] for one in self.json("release", "ls")["releases"]], [False, False])
+
+        # The store gets back what it had just before the plan.
+        path = "/:releases/change/2/:files/conf"
+        ahead = self.json("watch", path, "--from", str(first), "--count", "1")
+        self.assertLess(ahead["revision"], second)
+        self.blixard("kv", "put", path, ahead["value"])
+        self.blixard("kv", "put", "/:files/conf", "1" * 40000)
+        self.assertRegex(self.blixard("release", "ls").out, r"\n1  .*\n2 \(incomplete\) ")
+        self.apply(large("3"))
+        self.assertEqual(self.rollback()["rollback"]["undone"], [2, 3])
+        self.assert_is(large("1"))
+
     def test_it_undoes_no_release_of_others_to_get_past_a_failed_one(self):
         self.apply(site("v1"))
         self.apply(site("bad"))

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the release that has not come into force, at the moment when the next one replaces it.
- * Later the records no longer tell. */
+/* Finds the release that has not come into force. The records tell that only until the next one
+ * replaces it, so that one keeps the answer. */
 #include "ops/apply/release_writes.h"
 
 #include "ops/apply/files.h"
 #include "ops/base/json.h"
+#include "ops/base/pager.h"
 
 #include <blixard/blixard.h>
 
@@ -53,14 +54,19 @@ static bool has_left(const json_t *versions, double number)
 	return false;
 }
 
-/* Returns whether the deployment has left that version for an earlier one, or still depends on an
- * earlier one because neither it nor a later one is complete. */
-static bool is_not_in_force(const json_t *versions, double number)
+/* Returns whether the deployment has left that version for an earlier one, or has failed at it.
+ * With is_due, also whether it still depends on an earlier one because no later one is complete. */
+static bool is_not_in_force(const json_t *versions, double number, bool is_due)
 {
+	const json_t *last = json_array_get(versions, json_array_size(versions) - 1);
 	double complete = 0;
 
 	if (has_left(versions, number)) {
 		return true;
+	}
+	if (!is_due) {
+		return blx__field_is(last, "state", "Failed") &&
+		       blx__field_number(last, "version") == number;
 	}
 	for (size_t i = 0; i < json_array_size(versions); i++) {
 		const json_t *version = json_array_get(versions, i);
@@ -73,7 +79,7 @@ static bool is_not_in_force(const json_t *versions, double number)
 }
 
 static int64_t deployment_find_failed(
-	const struct releases *releases, const char *name, const json_t *record)
+	const struct releases *releases, const char *name, const json_t *record, bool is_due)
 {
 	int64_t first = 0;
 	const json_t *versions = json_object_get(record, "versions");
@@ -83,7 +89,8 @@ static int64_t deployment_find_failed(
 	const char *path;
 	json_t *source;
 
-	if (change != NULL && is_not_in_force(versions, blx__field_number(change, "version"))) {
+	if (change != NULL &&
+		is_not_in_force(versions, blx__field_number(change, "version"), is_due)) {
 		first = number;
 	}
 	if (!has_returned(json_array_get(versions, json_array_size(versions) - 1))) {
@@ -106,6 +113,15 @@ static int64_t deployment_find_failed(
 /* ---- services and jobs ------------------------------------------------------------ */
 
 /* A service that keeps crashing is up at times. change is its last one, and may be NULL. */
+static bool service_has_failed(const json_t *record, const json_t *change)
+{
+	return blx__field_is(record, "wanted", "Running") &&
+	       (blx__field_number(record, "reload_failed") != 0 ||
+		       (blx__field_number(record, "failures") > 1 &&
+			       !blx__field_is(record, "failed_at",
+				       blx__field_string(change, "failed_at"))));
+}
+
 static bool service_is_failing(const json_t *stored, const json_t *record, const json_t *change)
 {
 	const char *text = blx__field_string(stored, "value");
@@ -121,9 +137,7 @@ static bool service_is_failing(const json_t *stored, const json_t *record, const
 	blx_record_free(service);
 	return verdict == BLX_VERDICT_DOWN || json_is_true(json_object_get(record, "awaits_job")) ||
 	       json_is_true(json_object_get(record, "awaits_program")) ||
-	       blx__field_number(record, "reload_failed") != 0 ||
-	       (blx__field_number(record, "failures") > 1 &&
-		       !blx__field_is(record, "failed_at", blx__field_string(change, "failed_at")));
+	       service_has_failed(record, change);
 }
 
 /* Returns whether a run has failed since the change, and none has succeeded. A run with arguments
@@ -149,15 +163,21 @@ static bool job_is_failing(const json_t *record, const json_t *change)
 	return has_failed;
 }
 
+static bool plan_changes(const struct plan *plan, size_t section, const char *name)
+{
+	return plan != NULL && blx__plan_find(plan, section, name) < plan->count;
+}
+
 /* Returns the last release that has changed a failing entry or one of its files; 0: none, or a
  * rollback. The failure need not be that release's fault. So an older release than the latest
- * counts only if the plan changes the entry or a file, and a rollback would thus bring it back. */
+ * counts only if the plan changes the entry or a file, and a rollback would thus bring it back.
+ * plan may be NULL. */
 static int64_t find_culprit(const struct plan *plan, const struct releases *releases,
 	size_t section, const char *name, json_t *files)
 {
 	int64_t last;
 	const json_t *change = last_change(releases, section, name, &last);
-	bool is_changed = blx__plan_find(plan, section, name) < plan->count;
+	bool is_changed = plan_changes(plan, section, name);
 	const char *key;
 	json_t *path;
 
@@ -172,7 +192,7 @@ static int64_t find_culprit(const struct plan *plan, const struct releases *rele
 			continue;
 		}
 		of_file = last_change(releases, SECTION_FILES, file, &number);
-		is_changed = is_changed || blx__plan_find(plan, SECTION_FILES, file) < plan->count;
+		is_changed = is_changed || plan_changes(plan, SECTION_FILES, file);
 		if (number > last) {
 			last = number;
 			change = of_file;
@@ -191,7 +211,7 @@ static int64_t entry_find_failed(
 	int64_t failed = 0;
 
 	if (section == SECTION_DEPLOYMENTS) {
-		failed = deployment_find_failed(releases, name, record);
+		failed = deployment_find_failed(releases, name, record, true);
 	} else if (section == SECTION_JOBS ? job_is_failing(record, change)
 					   : service_is_failing(stored, record, change)) {
 		failed = find_culprit(
@@ -201,9 +221,28 @@ static int64_t entry_find_failed(
 	return failed;
 }
 
-int64_t blx__release_find_failed(const struct plan *plan, const struct releases *releases)
+/* Returns the earliest incomplete release that is the last one of a step's entry; 0: none. The
+ * entry may never have been as that release says. */
+static int64_t find_incomplete(const struct plan *plan, const struct releases *releases)
 {
 	int64_t first = 0;
+
+	for (size_t i = 0; releases->kept > 0 && i < plan->count; i++) {
+		const struct step *step = &plan->steps[i];
+		int64_t number;
+
+		if (last_change(releases, (size_t)(step->section - blx__apply_sections), step->name,
+			    &number) != NULL &&
+			blx__release_is_incomplete(releases, number)) {
+			first = earlier_of(first, number);
+		}
+	}
+	return first;
+}
+
+int64_t blx__release_find_failed(const struct plan *plan, const struct releases *releases)
+{
+	int64_t first = find_incomplete(plan, releases);
 
 	for (size_t i = SECTION_SERVICES; releases->kept > 0 && i < SECTIONS; i++) {
 		const char *name;
@@ -219,4 +258,71 @@ int64_t blx__release_find_failed(const struct plan *plan, const struct releases 
 		}
 	}
 	return first;
+}
+
+/* ---- the latest release ----------------------------------------------------------- */
+
+static bool latest_changes(const struct releases *releases, size_t section)
+{
+	const char *name;
+	json_t *history;
+
+	json_object_foreach(releases->entries[section], name, history)
+	{
+		if (blx__release_side(history, blx__releases_latest(releases), SIDE_CHANGE) !=
+			NULL) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool entry_fails_latest(
+	const struct releases *releases, size_t section, const blx_list_entry *entry)
+{
+	bool may_fail = section != SECTION_SERVICES || blx__entry_may_have(entry, "failed_at") ||
+			blx__entry_may_have(entry, "reload_failed");
+	json_t *record = may_fail ? json_loadb(entry->value, entry->value_len, 0, NULL) : NULL;
+	int64_t number;
+	const json_t *change = last_change(releases, section, entry->name, &number);
+	int64_t failed = 0;
+
+	if (section == SECTION_DEPLOYMENTS) {
+		failed = deployment_find_failed(releases, entry->name, record, false);
+	} else if (section == SECTION_JOBS ? job_is_failing(record, change)
+					   : blx__field_is(record, "copy_of", "") &&
+						     service_has_failed(record, change)) {
+		failed = find_culprit(
+			NULL, releases, section, entry->name, json_object_get(record, "files"));
+	}
+	json_decref(record);
+	return failed == blx__releases_latest(releases);
+}
+
+int blx__releases_read_failure(const struct releases *releases, blx_client *client,
+	const blx_list_opts *opts, bool *ret_has_failed, blx_error *error)
+{
+	bool has_files = latest_changes(releases, SECTION_FILES);
+	bool has_failed = false;
+	int rv = 0;
+
+	for (size_t i = SECTION_SERVICES; rv == 0 && i < SECTIONS; i++) {
+		bool is_needed = blx__section_rolls_back(i) &&
+				 (latest_changes(releases, i) || (has_files && i != SECTION_JOBS));
+		struct pager pager = {
+			.client = client, .dir = blx__apply_sections[i].directory, .opts = *opts};
+
+		while (is_needed && !has_failed && blx__pager_next(&pager, error)) {
+			has_failed = entry_fails_latest(releases, i, &pager.entry);
+		}
+		rv = blx__pager_finish(&pager, 0);
+		if (rv == BLX_EPERM) {
+			blx_error_init(error);
+			rv = 0;
+		}
+	}
+	if (rv == 0) {
+		*ret_has_failed = has_failed;
+	}
+	return rv;
 }

@@ -326,6 +326,23 @@ static void writing_add_contents(struct writing *writing, const struct step *ste
 	}
 }
 
+/* The first change of a release that is written ahead marks it until the plan is applied. */
+static void writing_add_change(struct writing *writing, size_t index, json_t *change)
+{
+	const struct step *step = &writing->plan->steps[index];
+	size_t section = (size_t)(step->section - blx__apply_sections);
+	json_t *text = text_of(change);
+
+	if (index > 0 || json_object_get(change, "ahead") == NULL) {
+		writing_add(writing, SIDE_CHANGE, section, step->name, text);
+		return;
+	}
+	writing->failed |= json_object_set_new(change, "incomplete", json_true());
+	writing_add(writing, SIDE_CHANGE, section, step->name, text_of(change));
+	writing->failed |=
+		json_object_set_new(json_array_get(writing->changes, 0), "final_value", text);
+}
+
 static void writing_add_step(
 	struct writing *writing, size_t index, const json_t *about, const json_t *stopped)
 {
@@ -362,7 +379,7 @@ static void writing_add_step(
 		}
 		json_decref(record);
 	}
-	writing_add(writing, SIDE_CHANGE, section, step->name, text_of(change));
+	writing_add_change(writing, index, change);
 	json_decref(change);
 }
 

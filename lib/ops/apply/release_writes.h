@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a release keeps of a plan. Reads nothing and writes nothing. */
+/* What a release keeps of a plan, and which release has failed. Writes nothing. */
 #ifndef BLX_APPLY_RELEASE_WRITES_H
 #define BLX_APPLY_RELEASE_WRITES_H
 
@@ -8,6 +8,7 @@
 /*
  * Returns the values of the next release, as a list of {"path", "value", "step"}, with the changes
  * last. "step" is the index of the plan's step; an entry without a change has that of the first.
+ * A write with "final_value" is to be repeated with that once the plan is applied.
  * about has the fields that describe the release. stopped lists the {"name"} that the run has
  * stopped, and may be NULL. NULL: out of memory.
  */
@@ -16,8 +17,13 @@ json_t *blx__release_writes(const struct plan *plan, const struct releases *rele
 
 /* Returns the earliest release whose definition or file an entry of the plan has not taken on: the
  * version of a deployment was reverted or rolled back, or is not complete, a service is down or
- * held back, or a job has only failed. 0: there is none. */
+ * held back, a job has only failed, or the release is incomplete. 0: there is none. */
 int64_t blx__release_find_failed(const struct plan *plan, const struct releases *releases);
+
+/* Sets whether the latest release has failed for certain. Unlike above, what still starts or rolls
+ * out has not. An entry that the client may not read counts as sound. */
+int blx__releases_read_failure(const struct releases *releases, blx_client *client,
+	const blx_list_opts *opts, bool *ret_has_failed, blx_error *error);
 
 /* Returns whether the files have a stored service, deployment or job, or the plan changes it. Of
  * a service or a deployment, a change of its file counts too. */

@@ -153,6 +153,24 @@ static void releases_find_kept(struct releases *releases)
 	}
 }
 
+static void releases_find_incomplete(struct releases *releases)
+{
+	for (size_t i = 0; i < SECTIONS; i++) {
+		const char *name;
+		json_t *history;
+
+		json_object_foreach(releases->entries[i], name, history)
+		{
+			for (size_t k = 0; k < releases->kept; k++) {
+				releases->is_incomplete[k] |= json_is_true(
+					json_object_get(blx__release_side(history,
+								releases->numbers[k], SIDE_CHANGE),
+						"incomplete"));
+			}
+		}
+	}
+}
+
 static int releases_read_count(
 	struct releases *releases, blx_client *client, const blx_read_opts *opts, blx_error *error)
 {
@@ -196,6 +214,7 @@ int blx__releases_read(struct releases *releases, blx_client *client, const blx_
 		rv = releases_read_count(releases, client, opts, error);
 	}
 	releases_find_kept(releases);
+	releases_find_incomplete(releases);
 	return rv;
 }
 
@@ -231,6 +250,16 @@ int64_t blx__releases_last_of(const struct releases *releases, const json_t *his
 		}
 	}
 	return 0;
+}
+
+bool blx__release_is_incomplete(const struct releases *releases, int64_t number)
+{
+	for (size_t i = 0; i < releases->kept; i++) {
+		if (releases->numbers[i] == number) {
+			return releases->is_incomplete[i];
+		}
+	}
+	return false;
 }
 
 const json_t *blx__releases_describe(const struct releases *releases, int64_t number)

@@ -25,8 +25,9 @@ struct releases {
 	 * the "revision" of its key. The
 	 * other sides are strings, or true if their values were not read. */
 	json_t *entries[SECTIONS];
-	int64_t count;                      /* the number of the last release of any client */
-	int64_t numbers[BLX_RELEASES_KEPT]; /* of those that are kept, the latest first */
+	int64_t count;                         /* the number of the last release of any client */
+	int64_t numbers[BLX_RELEASES_KEPT];    /* of those that are kept, the latest first */
+	bool is_incomplete[BLX_RELEASES_KEPT]; /* for each of these */
 	size_t kept;
 };
 
@@ -48,6 +49,9 @@ json_t *blx__release_side(const json_t *history, int64_t number, enum side side)
 /* Returns the last kept release up to that number which says what the entry is; 0: none. */
 int64_t blx__releases_last_of(
 	const struct releases *releases, const json_t *history, int64_t up_to);
+
+/* Returns whether its run has not applied all that it lists: it still runs, or has ended early. */
+bool blx__release_is_incomplete(const struct releases *releases, int64_t number);
 
 /* Returns the first change of a release, which describes the release like each other one. */
 const json_t *blx__releases_describe(const struct releases *releases, int64_t number);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Describes the releases, and finds the release of each entry. Clients have written the changes,
  * so each field is taken by its type. */
-#include "ops/apply/releases.h"
+#include "ops/apply/release_writes.h"
 
 #include "core/base/error.h"
 #include "ops/apply/files.h"
@@ -86,16 +86,17 @@ static bool has_failed(const struct releases *releases, int64_t number)
 	return false;
 }
 
-static json_t *release_shown(const struct releases *releases, int64_t number)
+static json_t *release_shown(const struct releases *releases, int64_t number, bool is_failed)
 {
 	const json_t *any = blx__releases_describe(releases, number);
 	json_t *to = json_object_get(any, "rollback_to");
 
-	return json_pack("{s:I, s:s, s:s, s:s, s:O?, s:b, s:o}", "number", (json_int_t)number,
+	return json_pack("{s:I, s:s, s:s, s:s, s:O?, s:b, s:b, s:o}", "number", (json_int_t)number,
 		"label", blx__field_string(any, "label"), "author",
 		blx__field_string(any, "author"), "created_at",
 		blx__field_string(any, "created_at"), "rollback_to",
-		json_is_integer(to) ? to : NULL, "failed", has_failed(releases, number), "changes",
+		json_is_integer(to) ? to : NULL, "failed", is_failed, "incomplete",
+		blx__release_is_incomplete(releases, number), "changes",
 		changes_shown(releases, number));
 }
 
@@ -232,7 +233,8 @@ static int entries_add(json_t *entries, const struct releases *releases, json_t 
 	return rv;
 }
 
-static json_t *releases_shown(const struct releases *releases, json_t *deployments)
+static json_t *releases_shown(
+	const struct releases *releases, json_t *deployments, bool has_latest_failed)
 {
 	json_t *root = json_pack("{s:[], s:{}}", "releases", "entries");
 	int rv = root != NULL ? entries_add(json_object_get(root, "entries"), releases, deployments)
@@ -240,7 +242,9 @@ static json_t *releases_shown(const struct releases *releases, json_t *deploymen
 
 	for (size_t i = releases->kept; rv == 0 && i-- > 0;) {
 		rv = json_array_append_new(json_object_get(root, "releases"),
-			release_shown(releases, releases->numbers[i]));
+			release_shown(releases, releases->numbers[i],
+				i == 0 ? has_latest_failed
+				       : has_failed(releases, releases->numbers[i])));
 	}
 	if (rv != 0) {
 		json_decref(root);
@@ -336,11 +340,15 @@ int blx__releases_list(
 	json_t *deployments = json_object();
 	struct releases releases = {0};
 	int rv = blx__releases_read(&releases, client, opts, 0, error);
+	bool has_latest_failed = false;
 	json_t *root;
 	char *text;
 
+	rv = rv != 0 ? rv
+		     : blx__releases_read_failure(
+			       &releases, client, &pager.opts, &has_latest_failed, error);
 	rv = rv != 0 ? rv : deployments_read(deployments, &releases, &pager, error);
-	root = rv == 0 ? releases_shown(&releases, deployments) : NULL;
+	root = rv == 0 ? releases_shown(&releases, deployments, has_latest_failed) : NULL;
 	text = blx__json_text_result(root);
 	json_decref(root);
 	json_decref(deployments);

@@ -170,6 +170,24 @@ static void run_withdraw(struct run *run, size_t first)
 	json_decref(paths);
 }
 
+/* Removes the mark of a release that was written ahead. If that fails, it stays incomplete. */
+static void run_complete(const struct run *run)
+{
+	json_t *writes = json_array();
+
+	for (size_t i = 0; i < json_array_size(run->release.writes); i++) {
+		const json_t *write = json_array_get(run->release.writes, i);
+
+		if (json_object_get(write, "final_value") != NULL) {
+			(void)json_array_append_new(writes,
+				json_pack("{s:O, s:O}", "path", json_object_get(write, "path"),
+					"value", json_object_get(write, "final_value")));
+		}
+	}
+	(void)run_write_all(run, writes, NULL);
+	json_decref(writes);
+}
+
 /* ---- the steps of a run ------------------------------------------------------------ */
 
 /* These keep a client from making a release, and need not keep it from applying its files. */
@@ -317,6 +335,9 @@ void blx__run_conclude_release(struct run *run)
 	}
 	if (run->applied == 0) {
 		return;
+	}
+	if (release->is_written && run->applied == run->plan.count) {
+		run_complete(run);
 	}
 	if (release->place != RELEASE_NOWHERE) {
 		release->number = earlier->count + 1;

@@ -72,6 +72,6 @@ function changesOf({changes}) {
 export function releasesPanel(view) {
 	const all = releases(view)?.releases ?? [];
 
-	return h("div", {}, all.length > 0 && panel("Releases", {Release: one => numberOf(one) + (one.failed ? " (failed)" : ""),
+	return h("div", {}, all.length > 0 && panel("Releases", {Release: one => numberOf(one) + (one.incomplete ? " (incomplete)" : one.failed ? " (failed)" : ""),
 		Label: one => one.label, Age: one => age(one.created_at), Author: one => one.author, Changed: changesOf}, [...all].reverse()));
 }
