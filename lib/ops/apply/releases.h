@@ -8,6 +8,7 @@
 
 #define RELEASES_DIR      "/:releases"
 #define RELEASES_COUNT    RELEASES_DIR "/count"
+#define RELEASES_VERSION  7 /* of the cluster */
 #define RELEASE_LABEL_MAX 100
 #define RELEASE_USER_SIZE 9
 

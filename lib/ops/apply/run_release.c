@@ -7,7 +7,6 @@
 
 #include "core/base/assert.h"
 #include "core/base/error.h"
-#include "core/base/format.h"
 #include "ops/apply/release_writes.h"
 #include "ops/base/json.h"
 #include "ops/base/status.h"
@@ -201,12 +200,12 @@ static int run_read_version(struct run *run)
 	json_t *status = NULL;
 	int rv = blx__status_read(run->client, run->opts.timeout_ms, &status, run->error);
 
-	if (rv == 0 && blx__field_number(status, "cluster_version") < BLX__FORMAT_RELEASES) {
+	if (rv == 0 && blx__field_number(status, "cluster_version") < RELEASES_VERSION) {
 		run->release.place = RELEASE_NOWHERE;
 		if (run->opts.label != NULL) {
 			(void)blx__error_set(&run->release.refusal, BLX_EVERSION,
 				"that needs cluster version %d, so upgrade all members",
-				BLX__FORMAT_RELEASES);
+				RELEASES_VERSION);
 		}
 	}
 	json_decref(status);
