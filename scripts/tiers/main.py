@@ -23,6 +23,7 @@ from dataclasses import dataclass, field
 from itertools import takewhile
 from pathlib import Path
 
+from memory import Memory, read_fingerprint
 from progress import Progress
 from report import Report, Result, Step
 from selection import ALONE, IDLE, OTHER, WAITING, Lane, Test, bare_name, list_targets, read_tests
@@ -44,6 +45,7 @@ OPTIONS: dict[str, list[str]] = {"dev": ["-Doptimization=1", "-Ddebug=false", "-
                                  "tsan": ["-Db_sanitize=thread", "-Doptimization=1", *SANITIZED, SANITIZED_FLAGS]}
 SANITIZER_SLOWDOWN = 3
 FUZZ_SECONDS = 30
+LEFT_SHOWN = 20
 
 
 class Stopped(Exception):
@@ -54,6 +56,7 @@ class Stopped(Exception):
 class Build:
     name: str
     tests: list[Test] = field(default_factory=list)
+    is_configured: bool = False
 
     @property
     def folder(self) -> Path:
@@ -68,8 +71,9 @@ class Build:
 
 
 class Run:
-    def __init__(self, tier: str, deps_s: float) -> None:
+    def __init__(self, tier: str, deps_s: float, memory: Memory | None) -> None:
         self.tier = tier
+        self.memory = memory
         self.began = time.monotonic() - deps_s
         self.report = Report([Step("scripts/deps", 0, deps_s, 0)])
         self.progress = Progress(self.began)
@@ -124,6 +128,12 @@ class Run:
         build.folder.mkdir(exist_ok=True)
         self.call_or_stop(build, "configure", command, is_idle)
         build.tests = [test for test in read_tests(build.folder) if test.is_in(self.tier, build.is_sanitized)]
+        if self.memory:
+            passed = self.memory.passed(build.name) & {test.name for test in build.tests}
+            build.tests = [test for test in build.tests if test.name not in passed]
+            self.report.results += [Result(build.name, name, "OK") for name in passed]
+            self.progress.say(f"{build.name}: {len(passed)} tests have passed before, and {len(build.tests)} are left")
+        build.is_configured = True
 
     def compile(self, build: Build, step: str, tests: list[Test], is_idle: bool = False) -> None:
         with_shared = not build.is_sanitized and any(test.lane != IDLE and "unit" not in test.suites for test in tests)
@@ -141,7 +151,7 @@ class Run:
                    "--num-processes", str(lane.jobs), "--timeout-multiplier", str(factor), *arguments]
         if lane == IDLE:
             command += ["--wrapper", shlex.quote(AT_IDLE_PRIORITY)]
-        log = build.folder / f"{lane.name}.log"
+        log = self.memory.new_log(build.name, lane.name) if self.memory else build.folder / f"{lane.name}.log"
         is_good = self.call(f"{build.name}: {lane.title}", command, log, is_idle=lane == IDLE)
         if not is_good:
             print(re.sub(r"(?m)^ *\d+/\d+ .* OK +[\d.]+s\n", "", log.read_text(errors="replace")))
@@ -218,6 +228,9 @@ class Run:
         self.meson_test(build, OTHER, tests, excluded + arguments)
 
     def fuzz(self) -> None:
+        if self.memory and (before := self.memory.passed("fuzz")):
+            self.report.results += [Result("fuzz", name, "OK") for name in before]
+            return
         log = Path("build-fuzz/result.txt")
         log.parent.mkdir(exist_ok=True)
         is_good = self.call(f"fuzz: each decoder for {FUZZ_SECONDS} s", ["scripts/fuzz", "all", str(FUZZ_SECONDS)], log)
@@ -227,10 +240,29 @@ class Run:
         failed = re.findall(r"(?m)^(\S+): FAILED", output) or ([] if is_good and passed else ["scripts/fuzz"])
         self.report.results += [Result("fuzz", name, "OK") for name in passed]
         self.report.results += [Result("fuzz", name, "FAIL", f"see {log}") for name in failed]
+        if self.memory and not failed:
+            self.memory.note_passed("fuzz", passed)
+
+
+def print_what_is_left(memory: Memory, builds: list[Build], with_fuzz: bool) -> None:
+    lines = ["  fuzz: all"] if with_fuzz and not memory.passed("fuzz") else []
+    for build in builds:
+        left = sorted({test.name for test in build.tests} - memory.passed(build.name))
+        if not build.is_configured:
+            lines.append(f"  {build.name}: all but {len(memory.passed(build.name))}")
+        elif left:
+            more = " ..." if len(left) > LEFT_SHOWN else ""
+            lines.append(f"  {build.name}: {len(left)}: {' '.join(left[:LEFT_SHOWN])}{more}")
+    if lines:
+        print("\n== left; the same command continues with these, unless a file has changed", *lines, sep="\n")
+    if flaky := [result for build in builds for result in memory.flaky(build.name)]:
+        print("\n== have passed, but have also failed with the same files",
+              *(f"  {result.build}: {result.name}; see {result.output}" for result in flaky), sep="\n")
 
 
 def main(tier: str, deps_s: str, build_names: str, *arguments: str) -> int:
-    run = Run(tier, float(deps_s))
+    fingerprint = read_fingerprint() if tier == "all" and not arguments else None
+    run = Run(tier, float(deps_s), Memory(fingerprint) if fingerprint else None)
     names = dict.fromkeys(build_names.split())
     builds = [Build(name) for name in names if name != "fuzz"]
     # A handler interrupts the main thread, which may hold the lock.
@@ -251,6 +283,8 @@ def main(tier: str, deps_s: str, build_names: str, *arguments: str) -> int:
     if not run.report.results:
         run.report.results.append(Result("scripts/test", "no test was selected", "FAIL"))
     run.report.print_times(time.monotonic() - run.began)
+    if run.memory:
+        print_what_is_left(run.memory, builds, "fuzz" in names)
     return 0 if run.report.print_verdict() else 1
 
 

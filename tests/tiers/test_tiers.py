@@ -24,7 +24,7 @@ foreach name, suite : {'unit': 'unit', 'waiting': 'live', 'alone': 'live', 'sim'
   test({'site': 'live-apply', 'fresh': 'sim-site-fresh'}.get(name, name), find_program('sh'),
     depends: program, suite: suite, is_parallel: name != 'alone',
     args: ['-c', ('test -e @0@ && echo @0@ $(nice) $BLX_SEED_BASE >>../ran; ' +
-      'echo the cause; exit ${STATUS_@0@:-0}').format(name)])
+      'eval "${RUN_@0@:-}"; echo the cause; exit ${STATUS_@0@:-0}').format(name)])
 endforeach
 """
 
@@ -80,6 +80,37 @@ class Tiers(unittest.TestCase):
     def test_all_runs_everything_and_counts_a_failure_in_the_idle_lane(self):
         output, _ = self.run_tier("5 passed, 1 failed, 1 skipped", "all", "plain", STATUS_sim="1", STATUS_long="77")
         self.assertIn("FAIL in plain: sim", output)
+
+    def make_checkout(self):
+        (self.tree / ".gitignore").write_text("/build*/\n/ran\n")
+        subprocess.run(["git", "init", "-q", self.tree], check=True)
+        for name in (".git", "build-passed"):
+            self.addCleanup(shutil.rmtree, self.tree / name)
+
+    def test_all_repeats_only_what_has_not_passed_until_a_file_changes(self):
+        self.make_checkout()
+        output, _ = self.run_tier("5 passed, 1 failed, 1 skipped", "all", "plain", STATUS_sim="1", STATUS_long="77")
+        self.assertRegex(output, "== left.*\n  plain: 2: long sim\n")
+        output, ran = self.run_tier("7 passed, 0 failed, 0 skipped", "all", "plain")
+        self.assertEqual(set(ran), {"long", "sim"})
+        self.assertRegex(output, "have also failed.*\n  plain: sim; see build-passed/")
+        self.assertNotIn("== left", output)
+        self.assertEqual(self.run_tier("7 passed, 0 failed, 0 skipped", "all", "plain")[1], {})
+        self.assertEqual(len(self.run_tier("3 passed, 0 failed, 0 skipped", "ci", "plain")[1]), 3)
+        (self.tree / "new.c").write_text("")
+        self.addCleanup((self.tree / "new.c").unlink)
+        self.assertEqual(len(self.run_tier("7 passed, 0 failed, 0 skipped", "all", "plain")[1]), 7)
+
+    def test_all_continues_after_it_was_killed(self):
+        self.make_checkout()
+        # The parent of a test is Meson. The idle lane would outlive the kill, so it must have ended.
+        kill = "until grep -qs 2/2 ../build-passed/*/*.idle.log; do sleep 0.1; done; "
+        kill += "kill -KILL $(ps -o ppid= -p $PPID) $PPID; exit 1"
+        killed = subprocess.run([self.tree / "scripts/test", "all", "plain"], stdout=subprocess.PIPE,
+                                env={"PATH": os.environ["PATH"], "BLX_SEED_BASE": "7", "RUN_long": kill})
+        self.assertEqual(killed.returncode, -9)
+        _, ran = self.run_tier("7 passed, 0 failed, 0 skipped", "all", "plain")
+        self.assertEqual(set(ran) & {"long", "alone", "sim", "fresh"}, {"long"})
 
     def test_a_skip_in_ci_is_a_failure(self):
         self.run_tier("0 passed, 1 failed, 0 skipped", "quick", STATUS_unit="77", CI="true")
