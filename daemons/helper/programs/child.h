@@ -24,7 +24,7 @@ struct record_head {
 	uint64_t size; /* that the file or the download claims to have; 0: unknown */
 	uint32_t len;  /* of the body, at most PROGRAM_CHUNK */
 	uint16_t type; /* enum record_type */
-	uint16_t mode;
+	uint16_t mode; /* of an entry. Of a download, 1: it has a Content-Encoding */
 };
 
 struct record {
@@ -66,6 +66,7 @@ void child_confine(void);
 struct download {
 	char *url;           /* owned, like the next; both may have a token */
 	char *authorization; /* the whole line of that header; NULL: none */
+	bool decodes;        /* the Content-Encoding of the response */
 };
 
 /* The work for a struct download. RECORD_END follows when it returns. */

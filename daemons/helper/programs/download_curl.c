@@ -9,6 +9,8 @@
 #include <blixard/library.h>
 #include <curl/curl.h>
 #include <stdio.h>
+#include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #define SONAME        "libcurl.so.4"
@@ -47,14 +49,31 @@ static bool load(void)
 	return ok && curl.global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
 }
 
+struct transfer {
+	CURL *easy;
+	const struct download *download;
+	bool is_encoded; /* some response so far */
+};
+
 /* NOLINTNEXTLINE(readability-non-const-parameter): the type is libcurl's */
-static size_t on_body(char *bytes, size_t size, size_t count, void *easy)
+static size_t on_header(char *line, size_t size, size_t count, void *data)
 {
-	struct record_head head = {.type = RECORD_DATA};
+	static const char name[] = "Content-Encoding:";
+	struct transfer *transfer = data;
+
+	transfer->is_encoded |= count >= strlen(name) && strncasecmp(line, name, strlen(name)) == 0;
+	return count;
+}
+
+/* NOLINTNEXTLINE(readability-non-const-parameter): the type is libcurl's */
+static size_t on_body(char *bytes, size_t size, size_t count, void *data)
+{
+	const struct transfer *transfer = data;
+	struct record_head head = {.type = RECORD_DATA, .mode = transfer->is_encoded};
 	curl_off_t total = -1;
 
-	(void)curl.easy_getinfo(easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &total);
-	head.size = total > 0 ? (uint64_t)total : 0;
+	(void)curl.easy_getinfo(transfer->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &total);
+	head.size = total > 0 && !transfer->download->decodes ? (uint64_t)total : 0;
 	for (size_t at = 0; at < count; at += head.len) {
 		head.len = (uint32_t)(count - at < PROGRAM_CHUNK ? count - at : PROGRAM_CHUNK);
 		child_send(head, bytes + at);
@@ -63,8 +82,10 @@ static size_t on_body(char *bytes, size_t size, size_t count, void *easy)
 }
 
 /* libcurl sends the header Authorization to no other host than that of the URL. */
-static bool set_options(CURL *easy, const struct download *download, char detail[CURL_ERROR_SIZE])
+static bool set_options(struct transfer *transfer, char detail[CURL_ERROR_SIZE])
 {
+	const struct download *download = transfer->download;
+	CURL *easy = transfer->easy;
 	const char *header = download->authorization;
 	struct curl_slist *headers = header != NULL ? curl.slist_append(NULL, header) : NULL;
 	const long protocols = CURLPROTO_HTTP | CURLPROTO_HTTPS;
@@ -79,7 +100,9 @@ static bool set_options(CURL *easy, const struct download *download, char detail
 	       SET(CONNECTTIMEOUT, STALL_S) && SET(LOW_SPEED_TIME, STALL_S) &&
 	       SET(LOW_SPEED_LIMIT, STALL_BYTES_PER_S) && SET(BUFFERSIZE, (long)PROGRAM_CHUNK) &&
 	       SET(USERAGENT, "blixard/" BLX_VERSION_STRING) && SET(WRITEFUNCTION, on_body) &&
-	       SET(WRITEDATA, easy) && SET(ERRORBUFFER, detail);
+	       SET(WRITEDATA, transfer) && SET(HEADERFUNCTION, on_header) &&
+	       SET(HEADERDATA, transfer) && (!download->decodes || SET(ACCEPT_ENCODING, "")) &&
+	       SET(ERRORBUFFER, detail);
 }
 
 static void check_proxy(CURL *easy)
@@ -123,6 +146,7 @@ __attribute__((noreturn)) static void fail_by_status(CURL *easy, long status)
 void child_download(const void *download)
 {
 	char detail[CURL_ERROR_SIZE] = "";
+	struct transfer transfer = {.download = download};
 	long status = 0;
 	CURLcode code;
 	CURL *easy;
@@ -130,9 +154,9 @@ void child_download(const void *download)
 	if (!load()) {
 		child_fail(RECORD_MISSING, "this host cannot load " SONAME "; install libcurl");
 	}
-	easy = curl.easy_init();
-	code = easy != NULL && set_options(easy, download, detail) ? curl.easy_perform(easy)
-								   : CURLE_FAILED_INIT;
+	easy = transfer.easy = curl.easy_init();
+	code = easy != NULL && set_options(&transfer, detail) ? curl.easy_perform(easy)
+							      : CURLE_FAILED_INIT;
 	if (code != CURLE_OK && easy != NULL) {
 		check_proxy(easy);
 	}

@@ -128,10 +128,9 @@ static const char *hint_of_package(const struct program *program)
 }
 
 /* Hashes the file, and not the stream, because several sources may have written it. */
-static int verify(struct program *program)
+static int hash_package(struct program *program, char ret_digest[BLX__DIGEST_SIZE])
 {
 	char bytes[PROGRAM_CHUNK];
-	char found[BLX__DIGEST_SIZE];
 	struct blx__sha256 hash;
 	ssize_t count = 1;
 	int rv = 0;
@@ -143,9 +142,14 @@ static int verify(struct program *program)
 		rv = count < 0 ? program_fail(program, "read", PROGRAM_PACKAGE)
 			       : program_tell(program);
 	}
-	if (blx__sha256_finish(&hash, found) != 0) {
-		return BLX_ENOMEM;
-	}
+	return blx__sha256_finish(&hash, ret_digest) != 0 ? BLX_ENOMEM : rv;
+}
+
+static int verify(struct program *program)
+{
+	char found[BLX__DIGEST_SIZE];
+	int rv = hash_package(program, found);
+
 	if (rv == 0 && strcmp(found, program->digest) != 0) {
 		rv = request_fail(program->request, BLX_ECORRUPT,
 			"wrong SHA-256: expected %s, got %s%s", program->digest, found,
@@ -271,7 +275,8 @@ int program_receive(struct program *program)
 /* ---- from a URL -------------------------------------------------------------------- */
 
 /* The bytes of another source stay until the server has sent its first ones. */
-static int take_download(struct program *program, struct child *child, struct record *record)
+static int take_download(
+	struct program *program, struct child *child, struct record *record, bool *ret_is_encoded)
 {
 	int rv = child_receive(child, record);
 
@@ -279,6 +284,7 @@ static int take_download(struct program *program, struct child *child, struct re
 		rv = program_fail(program, "truncate", PROGRAM_PACKAGE);
 	}
 	if (rv == 0) {
+		*ret_is_encoded = record->head.mode != 0;
 		program->done = 0;
 		rv = set_size(program, record->head.size);
 	}
@@ -290,7 +296,8 @@ static int take_download(struct program *program, struct child *child, struct re
 	return rv;
 }
 
-static int download_package(struct program *program, const struct download *download)
+static int download_package(
+	struct program *program, const struct download *download, bool *ret_is_encoded)
 {
 	BLX__CLEANUP_FREE struct record *record = blx__calloc(1, sizeof *record);
 	struct child child = {.program = program, .failure_code = BLX_EFAILED};
@@ -307,9 +314,28 @@ static int download_package(struct program *program, const struct download *down
 	}
 	rv = child_start(&child, child_download, download, null_fd);
 	(void)close(null_fd);
-	rv = rv != 0 ? rv : take_download(program, &child, record);
+	rv = rv != 0 ? rv : take_download(program, &child, record, ret_is_encoded);
 	child_finish(&child);
 	return rv;
+}
+
+/* Servers send "Content-Encoding: gzip" both for a file that they have compressed unasked, and for
+ * an archive that is compressed itself. Only the checksum tells which of these was meant. */
+static int download_either_form(struct program *program, struct download *download)
+{
+	char found[BLX__DIGEST_SIZE];
+	bool is_encoded = false;
+	int rv = download_package(program, download, &is_encoded);
+
+	if (rv != 0 || !is_encoded) {
+		return rv;
+	}
+	rv = hash_package(program, found);
+	if (rv != 0 || strcmp(found, program->digest) == 0) {
+		return rv;
+	}
+	download->decodes = true;
+	return download_package(program, download, &is_encoded);
 }
 
 int program_download(struct program *program)
@@ -321,7 +347,7 @@ int program_download(struct program *program)
 				   "read request: \"url\" must be a string");
 
 	rv = rv != 0 ? rv : download_init(&download, program);
-	rv = rv != 0 ? rv : download_package(program, &download);
+	rv = rv != 0 ? rv : download_either_form(program, &download);
 	download_finish(&download);
 	return end(program, rv);
 }

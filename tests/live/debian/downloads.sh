@@ -27,11 +27,24 @@ cd "$dir/shared" || exit
 
 # The token is in a header or in the query. A redirect to another host must not take it along.
 cat >server.py <<-'END'
-	import http.server
+	import gzip, http.server, time
 	class Server(http.server.SimpleHTTPRequestHandler):
 	    def do_GET(self):
 	        has_header = self.headers["Authorization"] == "Bearer hunter+2"
-	        if self.path == "/moved.zip" and has_header:
+	        if self.path.startswith("/slow"):
+	            self.send_response(200)
+	            self.end_headers()
+	            while self.wfile.write(bytes(1000)):
+	                time.sleep(1)
+	        elif self.path.startswith("/encoded"):
+	            body = open(self.path[1:], "rb").read()
+	            body = body if self.path.endswith(".tgz") else gzip.compress(body)
+	            self.send_response(200)
+	            self.send_header("Content-Encoding", "gzip")
+	            self.send_header("Content-Length", len(body))
+	            self.end_headers()
+	            self.wfile.write(body)
+	        elif self.path == "/moved.zip" and has_header:
 	            self.send_response(302)
 	            self.send_header("Location", "http://10.79.0.40:8000/moved.zip?token=hunter%2B2")
 	            self.end_headers()
@@ -63,6 +76,22 @@ job query "$(url 'query.zip?token=${BLIXARD_TOKEN}')" run
 until_true 60 runs query
 job moved "$(url moved.zip)" run
 until_true 60 runs moved
+
+# Two servers that never finish hold nothing up. An encoding may or may not be part of the file.
+for name in slow1 slow2; do
+	echo $name >$name
+	job $name "$(url $name)" $name
+	on "blixard job run $name" >/dev/null
+done
+printf '#!/bin/sh\n#%9000s\n' '' >encoded
+tar -czf encoded.tgz encoded
+for name in encoded encoded.tgz; do
+	job "${name/./-}" "$(url $name)" encoded
+	until_true 60 runs "${name/./-}"
+done
+# shellcheck disable=SC2016 # for the host's shell
+on 'for job in slow1 slow2; do blixard job stop $job --wait && blixard job rm $job; done' >/dev/null
+
 # The stream of events has no end.
 ! says hunter 'blixard dump; timeout 2 blixard events --from 1; blixard status -o json; journalctl' || fail "the token shows"
 

@@ -18,8 +18,12 @@
  * before the URL would start a helper for each pair of them. */
 #define NODES_BEFORE_URL 2
 
-#define PAUSE_FIRST_MS   1000
-#define PAUSE_MAX_MS     30000
+/* A download is slow if it has averaged less than this rate, after that time. */
+#define SLOW_BYTES_PER_MS 1000
+#define SLOW_AFTER_MS     2000
+
+#define PAUSE_FIRST_MS    1000
+#define PAUSE_MAX_MS      30000
 /* Each member that is asked starts a process. */
 #define PAUSE_PER_NODE_MS 10000
 /* After an attempt that has transferred a package in vain. */
@@ -46,6 +50,7 @@ struct blx__program_fetch {
 
 	/* The request to the helper. */
 	struct blx__helper_talk *talk; /* NULL: none */
+	uint64_t asked_ms;
 	bool is_download;
 	bool is_sending;
 	bool has_offset;      /* it has told item->done, and takes bytes */
@@ -412,6 +417,7 @@ static void ask_helper(struct blx__program_fetch *fetch, const char *url)
 	blx_error why = BLX_ERROR_INIT;
 
 	hang_up(fetch);
+	fetch->asked_ms = blx__program_now_ms(fetch->programs);
 	fetch->is_download = url != NULL;
 	fetch->is_sending = true;
 	fetch->has_offset = false;
@@ -529,4 +535,12 @@ void blx__program_fetch_begin(
 const struct blx__program_item *blx__program_fetch_item(const struct blx__program_fetch *fetch)
 {
 	return fetch->item;
+}
+
+bool blx__program_fetch_is_slow(const struct blx__program_fetch *fetch)
+{
+	uint64_t age_ms = blx__program_now_ms(fetch->programs) - fetch->asked_ms;
+
+	return fetch->is_download && age_ms >= SLOW_AFTER_MS &&
+	       fetch->item->done / age_ms < SLOW_BYTES_PER_MS;
 }

@@ -19,4 +19,7 @@ const struct blx__program_item *blx__program_fetch_item(const struct blx__progra
 /* Ends the attempt without a result. */
 void blx__program_fetch_cancel(struct blx__program_fetch *fetch);
 
+/* Returns whether it downloads from a server that is slow or has stalled. */
+bool blx__program_fetch_is_slow(const struct blx__program_fetch *fetch);
+
 #endif

@@ -45,19 +45,39 @@ static struct blx__program_item *choose_item(struct blx__host_programs *programs
 	return failed;
 }
 
+static size_t count_fast_fetches(const struct blx__host_programs *programs)
+{
+	size_t count = 0;
+
+	for (size_t slot = 0; slot < BLX__PROGRAM_FETCHES; slot++) {
+		count += programs->fetches[slot] != NULL &&
+			 !blx__program_fetch_is_slow(programs->fetches[slot]);
+	}
+	return count;
+}
+
 static void step_fetches(struct blx__host_programs *programs)
 {
 	for (size_t slot = 0; slot < BLX__PROGRAM_FETCHES; slot++) {
 		struct blx__program_fetch *fetch = programs->fetches[slot];
-		struct blx__program_item *item;
 
 		if (fetch != NULL && !is_missing(blx__program_fetch_item(fetch))) {
 			blx__program_fetch_cancel(fetch);
 		}
-		item = programs->fetches[slot] == NULL ? choose_item(programs) : NULL;
-		if (item != NULL) {
-			blx__program_fetch_begin(programs, slot, item);
+	}
+	for (size_t slot = 0; slot < BLX__PROGRAM_FETCHES; slot++) {
+		struct blx__program_item *item;
+
+		if (programs->fetches[slot] != NULL) {
+			continue;
 		}
+		item = count_fast_fetches(programs) < BLX__PROGRAM_FAST_FETCHES
+			       ? choose_item(programs)
+			       : NULL;
+		if (item == NULL) {
+			break;
+		}
+		blx__program_fetch_begin(programs, slot, item);
 	}
 }
 

@@ -10,8 +10,10 @@
 #include "workload/host/run/helper_socket.h"
 #include "workload/host/run/program_store.h"
 
-/* Programs that a host fetches at a time. With two, a large one does not hold up all others. */
-#define BLX__PROGRAM_FETCHES 2
+/* Programs that a host fetches at a time. With two, a large one does not hold up all others. A slow
+ * download hardly loads the host, so it counts only towards the second number. */
+#define BLX__PROGRAM_FAST_FETCHES 2
+#define BLX__PROGRAM_FETCHES      16
 
 /* A program is removed when it has not been wanted for this time. */
 #define BLX__PROGRAM_GRACE_MS 60000
