@@ -152,7 +152,8 @@ class Slips(WithMember):
             files = {"up": source or {"template": "/:files/up"}, "key": "/:files/key"}
             return self.problems(json.dumps({
                 "services": {"lb": {"ports": {"http": 80, "peer": 81}, "files": files}, "bare": {},
-                             "app": {"ports": {"http": 8080}}},
+                             "app": {"ports": {"http": 8080}},
+                             "web": {"command": ["/bin/web"], "copies": 2, "ports": {"http": "auto"}}},
                 "files": {"up": {"content": text}, "key": {"content": "k\n"}}}), "--check")
 
         for text, advice, *source in (
@@ -165,6 +166,8 @@ class Slips(WithMember):
                 ("{{range bare}}{{address}}{{end}}", "bare has no ports"),
                 ("{{range app.http}}{{endpoint}}{{end}}", 'no service "app.http"'),
                 ("{{range .Endpoints}}{{endpoint}}{{end}}", 'no service ".Endpoints"'),
+                ("{{range web}}{{endpoint}}{{end}}", "nothing in the range separates"),
+                ("{{range web}}server {{address}}:8080;{{end}}", "8080 is not the port http of web"),
                 ("listen {port http};", "two braces on each side"),
                 ('key "{{value key}}";', "splits this line"),
                 ("{{range app}}{{endpoint}}{{end}}", "up is no template", "/:files/up"),
@@ -173,7 +176,10 @@ class Slips(WithMember):
                 problem, = problems(text, *source)
                 self.assertEqual(problem["severity"], "warning")
                 self.assertIn(advice, problem["message"])
-        for text, *source in (['bind :{{"$"}}{BLIXARD_PORT_HTTP} ${HOME} {port}\n{{value key}}\n'],
+                self.assertTrue(problem["advisory"], "a right file can look the same, so --strict allows it")
+        for text, *source in (["{{range web}}port={{port}}; echo ${port} ${x:-${node}}\n{{end}}"],
+                              ["{{range app}}{{address}}:8080{{end}} {{range web}}{{endpoint}},{{end}}"],
+                              ['bind :{{"$"}}{BLIXARD_PORT_HTTP} ${HOME} {port}\n{{value key}}\n'],
                               ["{{range lb}}{{port_name}}={{endpoint}}{{end}}{{range app.1}}{{end}}"],
                               ["{{range lb http}}{{address}}:{{port peer}}{{end}}"],
                               ["{{ range .Alerts }}{{ port }} {{ value }}{{ end }}", "/:files/up"]):

@@ -8,6 +8,7 @@
 
 #include <blixard/record.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define BLANKS    " \t"
@@ -77,15 +78,26 @@ static size_t line_of(const struct blx__template *template, const char *at)
 	return line;
 }
 
-static void warn(const struct blx__template *template, const char *at, const char *cause)
+static void tell(const struct blx__template *template, void (*to)(void *data, const char *text),
+	const char *at, const char *cause)
 {
 	blx_error warning = BLX_ERROR_INIT;
 
-	if (template->warn != NULL) {
+	if (to != NULL) {
 		(void)blx_reader_fail(
 			template->reader, line_of(template, at), cause, NULL, NULL, &warning);
-		template->warn(template->data, warning.message);
+		to(template->data, warning.message);
 	}
+}
+
+static void warn(const struct blx__template *template, const char *at, const char *cause)
+{
+	tell(template, template->warn, at, cause);
+}
+
+static void advise(const struct blx__template *template, const char *at, const char *cause)
+{
+	tell(template, template->advise != NULL ? template->advise : template->warn, at, cause);
 }
 
 static int refuse(const struct filler *filler, const char *at, const char *cause, const char *word)
@@ -152,8 +164,8 @@ static int range_resolve(
 						     range->port_name, filled, &why)
 					   : 0;
 
-	if (rv == BLX_ENOENT) {
-		warn(template, range->begin, why.message);
+	if (rv == BLX_ENOENT || rv == BLX__TEMPLATE_SLIP) {
+		(rv == BLX_ENOENT ? warn : advise)(template, range->begin, why.message);
 		return 0;
 	}
 	if (rv == BLX_EINVAL) { /* the name cannot be part of a path */
@@ -376,6 +388,37 @@ bool blx__template_range_names_ports(const struct blx__template_range *range)
 	return block_has(range->filler, range->block, PORT_NAME);
 }
 
+bool blx__template_range_is_glued(const struct blx__template_range *range)
+{
+	struct tag tag = {.next = range->block};
+	const char *from = range->block;
+	bool has_address = false;
+
+	for (; tag_find(range->filler, from, &tag) == 0 && tag.begin == from; from = tag.next) {
+		if (tag.kind <= END) {
+			return has_address;
+		}
+		if (tag.kind >= VALUE) {
+			return false;
+		}
+		has_address = has_address || tag.kind == ENDPOINT || tag.kind == ADDRESS;
+	}
+	return false;
+}
+
+unsigned long blx__template_range_fixed_port(const struct blx__template_range *range)
+{
+	struct tag tag = {.next = range->block};
+
+	while (tag_find(range->filler, tag.next, &tag) == 0 && tag.kind > END && tag.kind != EOT) {
+		if (tag.kind == ADDRESS && tag.next[0] == ':' && tag.next[1] >= '1' &&
+			tag.next[1] <= '9') {
+			return strtoul(tag.next + 1, NULL, 10);
+		}
+	}
+	return 0;
+}
+
 /* Sets end to the end tag of the range. */
 static int range_fill(const struct filler *filler, const struct tag *range, struct tag *end)
 {
@@ -482,7 +525,7 @@ static void warn_of_slips(const struct filler *filler)
 		at = blx__template_find_slip(&text, cause);
 		slip = at != NULL ? cause : tag_slip(template, &tag, &around);
 		if (slip != NULL) {
-			warn(template, at != NULL ? at : tag.begin, slip);
+			advise(template, at != NULL ? at : tag.begin, slip);
 			count++;
 		}
 		if (tag.kind <= END) {

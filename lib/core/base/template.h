@@ -32,6 +32,9 @@ struct blx__template_endpoint {
 #define BLX__NO_SUCH_VALUE "the service's \"files\" and \"secrets\" have no"
 #define BLX__NO_SUCH_PORT  "the service has no port"
 
+/* Of resolve: the range is valid, and the error says why it is probably not what was meant. */
+#define BLX__TEMPLATE_SLIP 1
+
 /* A range that is being filled. */
 struct blx__template_range;
 
@@ -45,9 +48,11 @@ struct blx__template {
 	 * name or the port is unknown, so the range has no endpoints. NULL: no range has any. */
 	int (*resolve)(void *data, const char *name, const char *port_name,
 		struct blx__template_range *range, blx_error *error);
-	/* Gets the line and the cause of each such range, and of each slip that gives another file
-	 * than its author has meant. May be NULL. */
+	/* Gets the line and the cause of each such range. May be NULL. */
 	void (*warn)(void *data, const char *text);
+	/* Likewise for each slip, which probably gives another file than its author has meant. A
+	 * right file can look the same. NULL: warn gets these too. */
+	void (*advise)(void *data, const char *text);
 	/* These check the name in such a tag, and write what it stands for. They return NULL, or
 	 * the words that precede the name in a refusal. Both NULL: there are no such tags. */
 	const char *(*insert_value)(void *data, const char *name, bool writes);
@@ -69,5 +74,11 @@ void blx__template_repeat(
 
 /* Returns whether the range has {{port_name}}, and so tells the ports of an instance apart. */
 bool blx__template_range_names_ports(const struct blx__template_range *range);
+
+/* Returns whether the range has only tags, so that nothing separates two endpoints. */
+bool blx__template_range_is_glued(const struct blx__template_range *range);
+
+/* Returns the number after "{{address}}:" in the range; 0: there is none. */
+unsigned long blx__template_range_fixed_port(const struct blx__template_range *range);
 
 #endif

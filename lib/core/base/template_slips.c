@@ -64,7 +64,8 @@ const char *blx__template_find_slip(
 	const struct blx__template_text *text, char ret_cause[BLX_ERROR_MESSAGE_SIZE])
 {
 	for (const char *at = text->begin; at < text->end; at++) {
-		size_t len = *at == '{' ? broken_tag_len(text, at) : 0;
+		bool is_variable = at > text->begin && at[-1] == '$'; /* as ${port} of a shell */
+		size_t len = *at == '{' && !is_variable ? broken_tag_len(text, at) : 0;
 
 		if (len > 0) {
 			(void)snprintf(ret_cause, BLX_ERROR_MESSAGE_SIZE,

@@ -143,16 +143,41 @@ static int compare_ports(void *data, const char *service, const char *port_name)
 	return order;
 }
 
+/* Returns BLX__TEMPLATE_SLIP. */
+#define SLIP(error, ...) ((void)blx__error_set(error, BLX_EINVAL, __VA_ARGS__), BLX__TEMPLATE_SLIP)
+
 /* A range without the name of a port has an endpoint for each port of each instance. */
 static int judge_ports(const char *name, const char *first, const char *other,
 	const struct blx__template_range *range, blx_error *error)
 {
 	return other == NULL || blx__template_range_names_ports(range)
 		       ? 0
-		       : blx__error_set(error, BLX_ENOENT,
+		       : SLIP(error,
 				 "%s has several ports, such as %s and %s, and the range is "
 				 "repeated for each; name one, as in {{range %s %s}}",
 				 name, first, other, name, first);
+}
+
+/* These slips give a right file only until the service has another copy or another port. */
+static int judge_block(const json_t *definition, const char *name, const char *port_name,
+	const struct blx__template_range *range, blx_error *error)
+{
+	const json_t *copies = json_object_get(definition, "copies");
+	const json_t *port = json_object_get(json_object_get(definition, "ports"), port_name);
+	unsigned long fixed = blx__template_range_fixed_port(range);
+
+	if (fixed != 0 && fixed != (unsigned long)json_integer_value(port)) {
+		return SLIP(error,
+			"%lu is not the port %s of %s; write {{endpoint}} for its address and port",
+			fixed, port_name, name);
+	}
+	if ((json_is_string(copies) || json_integer_value(copies) > 1) &&
+		blx__template_range_is_glued(range)) {
+		return SLIP(error,
+			"%s has several copies, and nothing in the range separates their addresses",
+			name);
+	}
+	return 0;
 }
 
 static int judge_desired(json_t *definition, const char *name, const char *port_name,
@@ -163,16 +188,19 @@ static int judge_desired(json_t *definition, const char *name, const char *port_
 
 	if (port_name != NULL) {
 		return has(definition, "ports", port_name)
-			       ? 0
+			       ? judge_block(definition, name, port_name, range, error)
 			       : blx__error_set(error, BLX_ENOENT, "%s has no port \"%s\"", name,
 					 port_name);
 	}
 	if (first == NULL) {
-		return blx__error_set(error, BLX_ENOENT,
-			"%s has no ports, so it has no endpoints; give it \"ports\"", name);
+		return SLIP(
+			error, "%s has no ports, so it has no endpoints; give it \"ports\"", name);
 	}
-	return judge_ports(name, json_object_iter_key(first),
-		json_object_iter_key(json_object_iter_next(ports, first)), range, error);
+	return json_object_size(ports) == 1
+		       ? judge_block(definition, name, json_object_iter_key(first), range, error)
+		       : judge_ports(name, json_object_iter_key(first),
+				 json_object_iter_key(json_object_iter_next(ports, first)), range,
+				 error);
 }
 
 static int judge_stored(const struct run *run, const char *name, const char *port_name,
@@ -216,7 +244,7 @@ static int judge_spelling(const struct run *run, const char *name, blx_error *er
 		return 0;
 	}
 	json_decref(definition);
-	return blx__error_set(error, BLX_ENOENT,
+	return SLIP(error,
 		"the files have no service \"%s\"; a range takes a service and perhaps a port, as "
 		"in {{range app http}}",
 		name);
@@ -235,9 +263,11 @@ static int resolve(void *data, const char *name, const char *port_name,
 	} else if (!is_name_of_copy(name)) {
 		rv = run->client != NULL ? judge_stored(run, name, port_name, range, error)
 					 : judge_spelling(run, name, error);
+		/* --strict of release 0.4 has passed any name with a dot. */
+		rv = rv == BLX_ENOENT && strchr(name, '.') != NULL ? BLX__TEMPLATE_SLIP : rv;
 	}
 	json_decref(definition);
-	return rv == BLX_ENOENT ? rv : 0;
+	return rv == BLX_ENOENT || rv == BLX__TEMPLATE_SLIP ? rv : 0;
 }
 
 static void warn(void *data, const char *text)
@@ -245,6 +275,14 @@ static void warn(void *data, const char *text)
 	const struct check *check = data;
 
 	blx__problems_warn(check->run->problems, check->place, "%s %s: %s", check->section->kind,
+		check->name, text);
+}
+
+static void advise(void *data, const char *text)
+{
+	const struct check *check = data;
+
+	blx__problems_advise(check->run->problems, check->place, "%s %s: %s", check->section->kind,
 		check->name, text);
 }
 
@@ -256,6 +294,7 @@ static int check_text(
 	struct blx__template template = {.write = write_nothing,
 		.resolve = resolve,
 		.warn = warn,
+		.advise = advise,
 		.insert_value = insert_value,
 		.insert_port = insert_port,
 		.value_ends_line = value_ends_line,
@@ -338,7 +377,7 @@ static void check_plain(
 		size_t len = own_tag_len(check, at);
 
 		if (len > 0) {
-			blx__problems_warn(check->run->problems,
+			blx__problems_advise(check->run->problems,
 				blx__entry_place(service_entry != NULL ? service_entry : entry),
 				"%s %s: files: %s is no template, so nothing replaces its %.*s; "
 				"write {template: %s}",
