@@ -21,7 +21,6 @@ struct search {
 	const struct plan *plan;
 	blx_client *client; /* NULL: no host is asked, or no further one */
 	uint32_t timeout_ms;
-	json_t *touched[SECTIONS]; /* owned: the sets of the users of changed files */
 	struct sources sources;
 	int code;
 };
@@ -119,7 +118,7 @@ static bool service_needs_restart(
 	static const char *const inputs[] = {
 		"command", "env", "secrets", "files", "enforce", "secret_env", NULL};
 	bool reloads = json_is_true(json_object_get(record, "reload"));
-	bool has_new_file = !reloads && json_object_get(search->touched[SECTION_SERVICES],
+	bool has_new_file = !reloads && json_object_get(search->plan->touched[SECTION_SERVICES],
 						subject->name) != NULL;
 	/* The record of an installed unit without inputs has no digest to compare. */
 	bool has_first_inputs =
@@ -292,35 +291,17 @@ static void search_subject(struct search *search, size_t section, const char *na
 	} else if (section == SECTION_DEPLOYMENTS) {
 		search_version(search, &subject);
 	} else if (subject.fields == NULL &&
-		   json_object_get(search->touched[SECTION_JOBS], name) != NULL) {
+		   json_object_get(search->plan->touched[SECTION_JOBS], name) != NULL) {
 		subject_mark(search, &subject, "outdated");
 	}
 	search_note(search, json_array_append_new(search->effects->awaited, subject.item));
 }
 
-static void search_changed_files(struct search *search)
-{
-	const struct plan *plan = search->plan;
-
-	for (size_t i = 0; i < plan->count; i++) {
-		const json_t *users = blx__section_has_files(plan->steps[i].section)
-					      ? json_object_get(plan->users, plan->steps[i].name)
-					      : NULL;
-
-		for (size_t k = 0; k < json_array_size(users); k++) {
-			const json_t *user = json_array_get(users, k);
-
-			search_note(search,
-				json_object_set_new(search->touched[blx__user_section(user)],
-					blx__field_string(user, "name"), json_true()));
-		}
-	}
-}
-
 static void search_section(struct search *search, size_t section)
 {
 	json_t *entries = search->plan->desired->entries[section];
-	json_t *all = json_copy(search->touched[section]);
+	json_t *touched = search->plan->touched[section];
+	json_t *all = touched != NULL ? json_copy(touched) : json_object();
 	const char **names =
 		all != NULL && (entries == NULL || json_object_update(all, entries) == 0)
 			? blx__names_sorted(all)
@@ -347,14 +328,7 @@ int blx__effects_find(
 	search_note(&search, effects->left_stopped == NULL || effects->restart_pending == NULL ||
 				     effects->awaited == NULL);
 	for (size_t i = SECTION_SERVICES; i < SECTIONS; i++) {
-		search.touched[i] = json_object();
-	}
-	search_changed_files(&search);
-	for (size_t i = SECTION_SERVICES; i < SECTIONS; i++) {
 		search_section(&search, i);
-	}
-	for (size_t i = SECTION_SERVICES; i < SECTIONS; i++) {
-		json_decref(search.touched[i]);
 	}
 	blx__sources_finish(&search.sources);
 	return search.code;

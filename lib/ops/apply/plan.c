@@ -309,7 +309,7 @@ int blx__plan_make(struct plan *plan, struct problems *problems)
 		plan->whole = NULL;
 	}
 	/* The id does not depend on the number of transactions, so it comes before the ties. */
-	if (!plan_name(plan) || !blx__plan_index(plan) ||
+	if (!plan_name(plan) || !blx__plan_index(plan) || !blx__plan_find_touched(plan) ||
 		(all.end < plan->count && !blx__plan_tie_files(plan))) {
 		(void)blx__problems_no_memory(problems);
 	}
@@ -327,6 +327,8 @@ void blx__plan_finish(struct plan *plan)
 	for (size_t i = 0; i < SECTIONS; i++) {
 		json_decref(plan->indexes[i]);
 		plan->indexes[i] = NULL;
+		json_decref(plan->touched[i]);
+		plan->touched[i] = NULL;
 	}
 	json_decref(plan->users);
 	plan->users = NULL;

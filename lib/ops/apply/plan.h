@@ -38,6 +38,7 @@ struct plan {
 	/* Owned. For each file, the list of the {"section", "name"} that use it after the plan.
 	 * NULL: the files lack that section. */
 	json_t *users;
+	json_t *touched[SECTIONS]; /* owned; the sets of those whose files change; NULL: none */
 	json_t *stops; /* owned: the {"kind", "name"} that must stop before the first step */
 	/* Owned. All steps, guarded by all that the plan has read. NULL: they have too many bytes
 	 * or lines for one transaction. */

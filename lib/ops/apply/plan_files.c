@@ -106,6 +106,27 @@ bool blx__plan_find_users(struct plan *plan)
 	return plan->users != NULL && rv == 0;
 }
 
+bool blx__plan_find_touched(struct plan *plan)
+{
+	int rv = 0;
+
+	for (size_t i = 0; i < plan->count; i++) {
+		const json_t *users = blx__section_has_files(plan->steps[i].section)
+					      ? json_object_get(plan->users, plan->steps[i].name)
+					      : NULL;
+
+		for (size_t k = 0; k < json_array_size(users); k++) {
+			const json_t *user = json_array_get(users, k);
+			json_t **set = &plan->touched[blx__user_section(user)];
+
+			*set = *set != NULL ? *set : json_object();
+			rv |= json_object_set_new(
+				*set, blx__field_string(user, "name"), json_true());
+		}
+	}
+	return rv == 0;
+}
+
 /* ---- one file --------------------------------------------------------------------- */
 
 static json_t *base64_or_null(const json_t *content)

@@ -8,6 +8,9 @@
 /* Fills plan->users. False: out of memory. */
 bool blx__plan_find_users(struct plan *plan);
 
+/* Fills plan->touched from the steps. False: out of memory. */
+bool blx__plan_find_touched(struct plan *plan);
+
 /* Adds the guard of a file, and its write if it changes. *ret_change stays NULL otherwise.
  * BLX_ECONFLICT: the file is to be pruned, and has a user. */
 int blx__plan_add_file(const struct plan *plan, blx_txn *txn, struct step *step,

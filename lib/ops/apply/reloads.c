@@ -2,27 +2,7 @@
 #include "ops/apply/reloads.h"
 
 #include "core/base/reload_daemons.h"
-#include "ops/apply/files.h"
 #include "ops/base/json.h"
-
-static bool has_changed_file(const struct plan *plan, size_t section, const char *name)
-{
-	for (size_t i = 0; i < plan->count; i++) {
-		const json_t *users = blx__section_has_files(plan->steps[i].section)
-					      ? json_object_get(plan->users, plan->steps[i].name)
-					      : NULL;
-
-		for (size_t k = 0; k < json_array_size(users); k++) {
-			const json_t *user = json_array_get(users, k);
-
-			if (blx__user_section(user) == section &&
-				blx__field_is(user, "name", name)) {
-				return true;
-			}
-		}
-	}
-	return false;
-}
 
 /* The host goes by the name of the process. The unit of a service has its name by default. */
 static bool is_known_daemon(const json_t *definition, const char *program, const char *name)
@@ -71,7 +51,7 @@ const char *blx__reload_note(const struct plan *plan, size_t section, const char
 	note = note_of(definition, name);
 	json_decref(definition);
 	return note != NULL && (blx__plan_find(plan, section, name) < plan->count ||
-				       has_changed_file(plan, section, name))
+				       json_object_get(plan->touched[section], name) != NULL)
 		       ? note
 		       : NULL;
 }
