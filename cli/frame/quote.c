@@ -25,9 +25,9 @@ struct origin {
 	char name[BLX_NAME_SIZE];
 	char node[BLX_NAME_SIZE];
 	bool is_vm;
-	/* Of a copy that is gone: when its version was made. Other copies may have had its unit
-	 * before and since. Otherwise 0. */
+	/* Of the copy of a failed version: when that was made. Otherwise 0. */
 	int64_t version_us;
+	bool is_gone; /* so other copies may have had its unit before and since */
 };
 
 static bool has_failed_by_itself(const blx_record *service)
@@ -37,6 +37,7 @@ static bool has_failed_by_itself(const blx_record *service)
 	return strcmp(job, "Failed") == 0 ||
 	       (blx_record_integer(service, "wanted") == BLX_SERVICE_RUNNING &&
 		       (blx_record_integer(service, "seen") == BLX_SERVICE_FAILED ||
+			       blx_record_integer(service, "reload_failed") > 0 ||
 			       is_among(blx_record_text(service, "reason"),
 				       "UnitFailed StartFailed CheckFailed")));
 }
@@ -79,7 +80,12 @@ static bool origin_of_version(const json_t *status, struct origin *ret_origin)
 	}
 	*ret_origin =
 		(struct origin){.is_vm = status_flag(json_object_get(failed, "service"), "vm"),
-			.version_us = time_us(status_text(failed, "created_at"))};
+			.version_us = time_us(status_text(failed, "created_at")),
+			.is_gone = true};
+	FOREACH_ITEM (copy, json_object_get(status, "copies")) { /* after a failed reload */
+		ret_origin->is_gone = ret_origin->is_gone &&
+				      !status_is(copy, "name", status_text(failed, "failed_copy"));
+	}
 	(void)snprintf(ret_origin->name, sizeof ret_origin->name, "%s",
 		status_text(failed, "failed_copy"));
 	(void)snprintf(ret_origin->node, sizeof ret_origin->node, "%s",
@@ -162,7 +168,7 @@ static json_t *entries_read(const struct ctx *ctx, const struct origin *origin)
 /* What follows the last failure of a copy that is gone is of another copy. */
 static size_t entries_end(const json_t *entries, const struct origin *origin)
 {
-	for (size_t i = json_array_size(entries); origin->version_us != 0 && i > 0; i--) {
+	for (size_t i = json_array_size(entries); origin->is_gone && i > 0; i--) {
 		const json_t *entry = json_array_get(entries, i - 1);
 
 		if (is_of_check(entry) || strcmp(blx__entry_field(entry, "_PID"), "1") == 0) {

@@ -19,8 +19,7 @@ static inline const struct blx__reload_daemon *blx__reload_daemon_find(
 	const char *name, size_t len, const char *signal)
 {
 	static const struct blx__reload_daemon daemons[] = {
-		{"nginx", "", "its error_log, such as /var/log/nginx/error.log"},
-		{"haproxy", "USR2", "its log"}};
+		{"nginx", "", "its log, or its error_log"}, {"haproxy", "USR2", "its log"}};
 
 	for (size_t i = 0; i < sizeof daemons / sizeof daemons[0]; i++) {
 		if (strlen(daemons[i].name) == len && memcmp(daemons[i].name, name, len) == 0 &&

@@ -126,14 +126,15 @@ static bool is_news(const struct blx__unit_manager *manager, const char *unit, c
 }
 
 /* journalctl shows an entry with OBJECT_SYSTEMD_UNIT= among those of that unit. */
-static void log_for(const struct blx__unit_manager *manager, const char *unit, const char *message)
+void blx__unit_log(const struct blx__unit_manager *manager, const char *unit, const char *tag,
+	const char *message)
 {
 	const char *name = manager->name[0] != '\0' ? manager->name : manager->owner->manager;
 	bool is_system = name == NULL || strcmp(name, "system") == 0;
 	long uid = is_system ? 0 : blx__manager_uid(name);
 
 	(void)sd_journal_send("MESSAGE=%s", message, "PRIORITY=%d", LOG_WARNING,
-		"SYSLOG_IDENTIFIER=" BLX__CHECK_TAG,
+		"SYSLOG_IDENTIFIER=%s", tag,
 		is_system ? "OBJECT_SYSTEMD_UNIT=%s" : "OBJECT_SYSTEMD_USER_UNIT=%s", unit,
 		"OBJECT_UID=%ld", uid >= 0 ? uid : (long)geteuid(), NULL);
 }
@@ -168,6 +169,6 @@ void blx__check_run_explain(const struct blx__check_run *run, const struct blx__
 	(void)snprintf(message, sizeof message, "%.120s has failed: %s%s%s", call->setup->argv[0],
 		ret_cause, tail[0] != '\0' ? "\n" : "", tail);
 	if (is_news(run->manager, call->unit, message)) {
-		log_for(run->manager, call->unit, message);
+		blx__unit_log(run->manager, call->unit, BLX__CHECK_TAG, message);
 	}
 }

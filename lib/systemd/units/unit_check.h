@@ -35,6 +35,10 @@ void blx__check_run_begin(struct blx__check_run *run, struct blx__unit_manager *
 void blx__check_run_explain(const struct blx__check_run *run, const struct blx__unit_call *call,
 	char ret_cause[BLX__CHECK_CAUSE_SIZE]);
 
+/* Adds a warning to the journal of a unit. tag is its SYSLOG_IDENTIFIER=. */
+void blx__unit_log(const struct blx__unit_manager *manager, const char *unit, const char *tag,
+	const char *message);
+
 /* Is idempotent. */
 void blx__check_run_drop(struct blx__check_run *run);
 

@@ -71,6 +71,18 @@ static void succeed(struct blx__doing *doing)
 	blx__doing_finish(doing);
 }
 
+/* The daemon's line may quote a secret, so it goes to the unit's journal, and not to the record. */
+static void fail(struct blx__doing *doing, const blx_error *error)
+{
+	const struct blx__doing_files *files = doing->files;
+	char line[BLX__RELOAD_LOG_LINE_SIZE];
+
+	if (error->code == BLX_EFAILED && blx__reload_log_find_error(&files->log, line)) {
+		blx__unit_log(doing->manager, doing->call->unit, files->proof.daemon->name, line);
+	}
+	blx__doing_fail(doing, error->code, "%s", error->message);
+}
+
 static void poll_later(struct blx__doing *doing, uint64_t elapsed_ms)
 {
 	(void)blx__timer_start_ms(
@@ -93,7 +105,7 @@ static void on_polled(struct blx__unit_read *read, const blx_unit_status *status
 	if (rv == BLX__RELOAD_PENDING) {
 		poll_later(doing, elapsed_ms);
 	} else if (rv != 0) {
-		blx__doing_fail(doing, rv, "%s", error.message);
+		fail(doing, &error);
 	} else {
 		succeed(doing);
 	}
@@ -166,7 +178,13 @@ static void reload(struct blx__doing *doing)
 static bool begin_proof(struct blx__doing_files *files, const char *signal)
 {
 	blx__reload_process_read(files->proof.main_pid, &files->process);
-	return blx__reload_proof_begin(&files->proof, &files->process, signal, is_young(files));
+	if (!blx__reload_proof_begin(&files->proof, &files->process, signal, is_young(files))) {
+		return false;
+	}
+	if (files->proof.daemon != NULL) {
+		files->log = blx__reload_log_end(files->proof.main_pid);
+	}
+	return true;
 }
 
 static void put_in_place(struct blx__doing *doing)

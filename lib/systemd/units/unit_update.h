@@ -5,6 +5,7 @@
 
 #include "core/base/file_form.h"
 #include "systemd/units/files_dir.h"
+#include "systemd/units/reload_log.h"
 #include "systemd/units/reload_proof.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_fence_agent.h"
@@ -23,6 +24,7 @@ struct blx__doing_files {
 	uint64_t up_us; /* when the unit became active */
 	bool is_testing;
 	struct blx__reload_proof proof;
+	struct blx__reload_log log;         /* of a daemon whose workers prove the reload */
 	struct blx__reload_process process; /* at the last poll of the proof */
 	bool is_awaiting;                   /* the daemon's answer, since reloaded_ms */
 	uint64_t reloaded_ms;

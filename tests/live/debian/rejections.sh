@@ -17,6 +17,7 @@ prepare_nginx() {
 	on "rm /etc/systemd/system/nginx.service /etc/nginx/sites-enabled/default
 		echo 'include $files/*.conf;' >/etc/nginx/conf.d/blixard.conf"
 	rejected=('access_log /var/log/absent/access.log;' 'listen 192.0.2.1:81;')
+	quoted=('open() "/var/log/absent/access.log" failed' 'bind() to 192.0.2.1:81 failed')
 }
 configure_nginx() { # ANSWER LINE
 	echo "server { listen 443 ssl; $2
@@ -32,6 +33,7 @@ prepare_haproxy() {
 		useradd --system haproxy; mkdir -p /run/haproxy /var/lib/haproxy/dev
 		echo 'EXTRAOPTS=\"-S /run/haproxy-master.sock -f $files/site.conf\"' >>/etc/default/haproxy"
 	rejected=('bind 192.0.2.1:81')
+	quoted=('cannot bind socket')
 }
 configure_haproxy() {
 	printf '%s\n' 'frontend www' "bind :443 ssl crt $files/site.crt" "$2" \
@@ -59,6 +61,7 @@ prepare_notify() {
 	printf '%s\n' '[Service]' Type=notify ExecStart=/srv/shared/notify 'ExecReload=/bin/kill -HUP $MAINPID' \
 		>"$dir/h1/units/notify.service"
 	rejected=(nonsense)
+	quoted=('no such word')
 }
 configure_notify() { echo "$1$2" >"$site/conf"; }
 
@@ -123,10 +126,12 @@ if [ "$daemon" != notify ]; then
 	until_true 30 presents first
 fi
 
-for line in "${rejected[@]}"; do
-	echo "-- $line"
-	"configure_$daemon" three "$line"
-	expect 1 "has rejected the files" apply
+for i in "${!rejected[@]}"; do
+	echo "-- ${rejected[i]}"
+	"configure_$daemon" three "${rejected[i]}"
+	! said=$(apply 2>&1) || fail "apply has succeeded: $said"
+	[[ $said == *"has rejected the files"* && $said == *"${quoted[i]}"* ]] || fail "$said"
+	echo "$said"
 	until_true 30 has_state -1 Complete
 	has_state -2 Failed || fail "the version has not failed"
 	answers two || fail "the daemon has lost its files"

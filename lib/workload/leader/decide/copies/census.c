@@ -371,7 +371,7 @@ bool blx__copies_take_census(struct blx__copies *copies)
 	}
 	/* The record says so only after this look, which must give the version no further copy. */
 	if (ok && copies->state != BLX__ROLLOUT_PAUSED &&
-		blx__rollout_has_failed_reload(copies, NULL)) {
+		blx__rollout_find_failed_reload(copies, NULL) != NULL) {
 		copies->state = BLX__ROLLOUT_FAILED;
 	}
 	return ok;

@@ -375,9 +375,9 @@ bool blx__copies_can_reload(const struct blx__copies *copies, const struct blx__
 /* Gives such a copy the target's template. */
 void blx__copies_reload(struct blx__copies *copies, struct blx__copy *copy);
 
-/* Returns whether a copy has failed to take those of the target, and writes which and why. ret_why
+/* Returns a copy that has failed to take those of the target, or NULL, and writes why. ret_why
  * may be NULL. */
-bool blx__rollout_has_failed_reload(
+const struct blx__copy *blx__rollout_find_failed_reload(
 	const struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX]);
 
 /* ---- steps.c ---- */

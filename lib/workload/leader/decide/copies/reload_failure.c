@@ -23,10 +23,11 @@ static void explain(const struct blx__copies *copies, const struct blx__scene_se
 }
 
 /* One failure is enough: a further try would put the files in place on another host. */
-bool blx__rollout_has_failed_reload(const struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX])
+const struct blx__copy *blx__rollout_find_failed_reload(
+	const struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX])
 {
 	if (copies->reload_digest == 0 || !blx__rollout_is_on_trial(copies)) {
-		return false;
+		return NULL;
 	}
 	for (size_t i = 0; i < copies->count; i++) {
 		const struct blx__copy *copy = &copies->list[i];
@@ -38,8 +39,8 @@ bool blx__rollout_has_failed_reload(const struct blx__copies *copies, char ret_w
 			if (ret_why != NULL) {
 				explain(copies, copy->service, ret_why);
 			}
-			return true;
+			return copy;
 		}
 	}
-	return false;
+	return NULL;
 }

@@ -327,6 +327,16 @@ static void note_failed_copy(const struct blx__copies *copies, const struct blx_
 	(void)json_object_set_new(version, "failed_node", json_string(copy->service->copy_node));
 }
 
+static bool has_failed_reload(const struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX])
+{
+	const struct blx__copy *copy = blx__rollout_find_failed_reload(copies, ret_why);
+
+	if (copy != NULL) {
+		note_failed_copy(copies, copy);
+	}
+	return copy != NULL;
+}
+
 static bool has_crashed(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX])
 {
 	for (size_t i = 0; i < copies->count; i++) {
@@ -465,7 +475,7 @@ bool blx__rollout_judge(struct blx__copies *copies)
 		return json_object_set_new(target->json, "promoted", json_true()) == 0;
 	}
 	return target->state == BLX__VERSION_PENDING && !copies->record.paused &&
-	       (blx__rollout_has_failed_reload(copies, why) || has_crashed(copies, why) ||
+	       (has_failed_reload(copies, why) || has_crashed(copies, why) ||
 		       is_overdue(copies, why)) &&
 	       fail_target(copies, why) == 0;
 }
