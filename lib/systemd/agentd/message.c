@@ -186,7 +186,7 @@ void blx__agentd_put_watch(struct blx__buf *buf, const struct blx__unit_watch *w
 	blx__put_u8(buf,
 		(uint8_t)((watch->gated ? WATCH_GATED : 0) | (watch->is_probe ? WATCH_PROBE : 0) |
 			  (watch->exclusive ? WATCH_EXCLUSIVE : 0) |
-			  (blx__privileges_any(&watch->privileges) ? WATCH_PRIVILEGES : 0) |
+			  (BLX__HAS_PRIVILEGES(&watch->privileges) ? WATCH_PRIVILEGES : 0) |
 			  (watch->program != NULL ? WATCH_PROGRAM : 0) |
 			  (watch->address != NULL ? WATCH_ADDRESS : 0)));
 	blx__put_u32(buf, watch->stop_timeout_ms);
@@ -196,7 +196,7 @@ void blx__agentd_put_watch(struct blx__buf *buf, const struct blx__unit_watch *w
 	if (watch->address != NULL) {
 		put_text(buf, watch->address);
 	}
-	if (blx__privileges_any(&watch->privileges)) {
+	if (BLX__HAS_PRIVILEGES(&watch->privileges)) {
 		blx__privileges_encode(buf, &watch->privileges);
 	}
 	parts_encode(buf, &watch->parts);
@@ -224,7 +224,7 @@ int blx__agentd_get_watch(const void *data, size_t len, struct blx__unit_watch *
 	}
 	if ((flags & WATCH_PRIVILEGES) != 0) {
 		blx__privileges_decode(&reader, &watch.privileges);
-		reader.failed |= !blx__privileges_any(&watch.privileges);
+		reader.failed |= !BLX__HAS_PRIVILEGES(&watch.privileges);
 	}
 	parts_decode(&reader, &watch.parts);
 	if (!blx__reader_done(&reader) || (watch.gated && watch.is_probe)) {

@@ -469,7 +469,7 @@ static bool needs_privileges(const struct blx__unit_setup *setup)
 
 	return setup != NULL && setup->inputs != NULL &&
 	       blx__delivery_decode(setup->inputs, setup->inputs_len, &delivery) == 0 &&
-	       (delivery.has_secret_env || blx__privileges_any(&delivery.privileges));
+	       (delivery.has_secret_env || BLX__HAS_PRIVILEGES(&delivery.privileges));
 }
 
 static bool needs_parts(const struct blx__unit_call *call)

@@ -94,7 +94,7 @@ void blx__doing_check_privileges(struct blx__doing *doing, void (*next)(struct b
 	const struct blx__unit_call *call = doing->call;
 	blx_error error = BLX_ERROR_INIT;
 
-	if (!blx__privileges_any(privileges)) {
+	if (!BLX__HAS_PRIVILEGES(privileges)) {
 		next(doing);
 	} else if (call->setup->argv == NULL || !is_of_system(doing->manager)) {
 		blx__doing_fail(doing, BLX_EINVAL,
@@ -137,7 +137,7 @@ int blx__doing_note_privileges(const struct blx__doing *doing, blx_error *error)
 	int rv;
 
 	if (doing->user[0] == '\0' ||
-		(!delivery->has_secret_env && !blx__privileges_any(&delivery->privileges))) {
+		(!delivery->has_secret_env && !BLX__HAS_PRIVILEGES(&delivery->privileges))) {
 		return 0;
 	}
 	blx__buf_init(&note);

@@ -160,6 +160,39 @@ with_file() { # CONTENT
 	YAML
 }
 
+reloads() {
+	echo "-- a changed file is reloaded, and a changed variable takes a restart"
+	cat >"$dir/shared/both" <<-'SCRIPT'
+		#!/usr/bin/perl
+		sub note { system "echo $ENV{WORD} `cat $ENV{BLIXARD_FILES}/c` >>$ENV{STATE_DIRECTORY}/seen" }
+		$SIG{HUP} = \&note;
+		note();
+		select undef, undef, undef, undef while 1;
+	SCRIPT
+	chmod 755 "$dir/shared/both"
+	cat >"$dir/shared/both.yaml" <<-'YAML'
+		x-both: &both {user: shop, command: [/srv/shared/both], files: {c: /:files/both}, secrets: {WORD: word},
+		               secret_env: [WORD], reload: true}
+		services:
+		  single: {<<: *both, wanted: running, state_directory: single}
+		  copied: {<<: *both, copies: 1, state_directory: copied, update: {healthy_for: 0s}}
+	YAML
+	printf a | b secret put word >/dev/null
+	b kv put /:files/both 1 >/dev/null
+	on blixard node allow /srv/shared/both.yaml >/dev/null
+	b apply "$dir/shared/both.yaml" --wait >/dev/null
+	b kv put /:files/both 2 >/dev/null
+	b apply "$dir/shared/both.yaml" --wait >/dev/null
+	until_true 60 says "a 2" on cat /var/lib/copied/seen
+	printf b | b secret put word >/dev/null
+	expect 1 "apply with --restart" b apply "$dir/shared/both.yaml" --wait
+	b apply "$dir/shared/both.yaml" --wait --restart >/dev/null
+	for name in single copied; do
+		until_true 60 says "b 2" on cat /var/lib/$name/seen
+		[ "$(on cat /var/lib/$name/seen | xargs)" = "a 1 a 2 b 2" ] || fail "$(on cat /var/lib/$name/seen)"
+	done
+}
+
 users() {
 	echo "-- a user that was removed is made again, and the log says why one cannot be made"
 	allow v.service "command /bin/sh" "credential c"
@@ -181,5 +214,6 @@ has_all
 stays_secret
 refusals
 execs
+reloads
 users
 echo "OK"

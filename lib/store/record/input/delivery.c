@@ -128,13 +128,13 @@ void blx__delivery_encode_head(
 	blx__put_u8(
 		buf, (uint8_t)((blx__service_is_restart_pending(service) ? IS_RESTART_PENDING : 0) |
 			       (reload != NULL ? HAS_RELOAD : 0) |
-			       (blx__privileges_any(&privileges) ? HAS_PRIVILEGES : 0)));
+			       (BLX__HAS_PRIVILEGES(&privileges) ? HAS_PRIVILEGES : 0)));
 	blx__put_u64(buf, (uint64_t)blx__service_limit(service, "cpu"));
 	blx__put_u64(buf, (uint64_t)blx__service_limit(service, "memory"));
 	if (reload != NULL) {
 		encode_string(buf, reload);
 	}
-	if (blx__privileges_any(&privileges)) {
+	if (BLX__HAS_PRIVILEGES(&privileges)) {
 		blx__privileges_encode(buf, &privileges);
 	}
 }
@@ -272,6 +272,29 @@ bool blx__delivery_reseal(
 	blx__buf_finish(buf);
 	*buf = to;
 	return true;
+}
+
+bool blx__delivery_has_outdated_variable(
+	const struct blx__buf *buf, const struct blx__kept_id *id, const struct blx__tree *tree)
+{
+	struct blx__delivery delivery;
+	struct blx__input input;
+
+	if (blx__delivery_decode(buf->data, buf->len, &delivery) != 0) {
+		return false;
+	}
+	while (blx__delivery_next(&delivery.inputs, &input)) {
+		const struct blx__item *item =
+			input.is_variable ? blx__kept_resolve(tree, id, input.kind, input.text)
+					  : NULL;
+
+		if (item != NULL && blx__source_mark(input.kind, input.data, input.len, 0) !=
+					    blx__source_mark(input.kind, blx__item_value(item),
+						    item->value_len, 0)) {
+			return true;
+		}
+	}
+	return false;
 }
 
 static bool are_options_valid(const struct blx__input *input)

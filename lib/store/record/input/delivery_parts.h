@@ -4,6 +4,7 @@
 #define BLX_RECORD_DELIVERY_PARTS_H
 
 #include "store/record/input/delivery.h"
+#include "store/record/input/kept.h"
 
 /* Begins a delivery. With a problem, that is all of it. */
 void blx__delivery_encode_head(
@@ -19,6 +20,10 @@ void blx__delivery_encode_inputs(
  * new key may have sealed it. False: out of memory, and nothing has changed. */
 bool blx__delivery_reseal(
 	struct blx__buf *buf, const struct blx__service *service, const struct blx__tree *tree);
+
+/* Returns whether the store has another version of a secret that the delivery has as a variable. */
+bool blx__delivery_has_outdated_variable(
+	const struct blx__buf *buf, const struct blx__kept_id *id, const struct blx__tree *tree);
 
 /* Finds the secret or file with that name. */
 bool blx__delivery_find(

@@ -85,7 +85,7 @@ bool blx__service_has_inputs(const struct blx__service *service)
 {
 	return service->env[0] != '\0' || blx__service_has_sources(service) ||
 	       service->enforce_count > 0 || blx__service_auto_ports(service) > 0 ||
-	       blx__service_has_privileges(service);
+	       BLX__HAS_PRIVILEGES(service);
 }
 
 bool blx__secret_is_variable(const struct blx__service *service, const char *name)
@@ -152,12 +152,6 @@ static bool dict_has(const char *dict, const char *name)
 
 static int check_secret_env(const char *name, const struct blx__service *service, blx_error *error)
 {
-	if (service->secret_env_count > 0 && service->reload) {
-		return blx__error_set(error, BLX_EINVAL,
-			"service %.64s: a reload cannot change a variable; remove \"reload\" or "
-			"\"secret_env\"",
-			name);
-	}
 	for (size_t i = 0; i < service->secret_env_count; i++) {
 		const char *variable = service->secret_env[i];
 

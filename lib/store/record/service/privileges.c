@@ -107,7 +107,7 @@ void blx__privileges_decode(struct blx__reader *reader, struct blx__privileges *
 
 uint32_t blx__privileges_crc(uint32_t crc, const struct blx__service *service)
 {
-	if (!blx__service_has_privileges(service)) {
+	if (!BLX__HAS_PRIVILEGES(service)) {
 		return crc;
 	}
 	crc = blx__crc32c(crc, service->privileged_ports ? "1" : "0", 1);
@@ -134,7 +134,7 @@ int blx__privileges_check(const char *name, const struct blx__service *service, 
 	const char *setting;
 	const char *field = first_field(service, &setting);
 
-	if (!blx__service_has_privileges(service)) {
+	if (!BLX__HAS_PRIVILEGES(service)) {
 		return 0;
 	}
 	if (service->manager[0] != '\0' && strcmp(service->manager, "system") != 0) {

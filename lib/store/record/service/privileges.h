@@ -29,17 +29,9 @@ struct blx__privileges {
 	bool privileged_ports;
 };
 
-static inline bool blx__service_has_privileges(const struct blx__service *service)
-{
-	return service->state_directory[0] != '\0' || service->groups_count > 0 ||
-	       service->privileged_ports;
-}
-
-static inline bool blx__privileges_any(const struct blx__privileges *privileges)
-{
-	return privileges->state_directory[0] != '\0' || privileges->groups_count > 0 ||
-	       privileges->privileged_ports;
-}
+/* of points to that struct or to a service, which has the same members. */
+#define BLX__HAS_PRIVILEGES(of)                                                                    \
+	((of)->state_directory[0] != '\0' || (of)->groups_count > 0 || (of)->privileged_ports)
 
 void blx__privileges_of(const struct blx__service *service, struct blx__privileges *ret_privileges);
 

@@ -456,7 +456,7 @@ static uint64_t change_of(const struct blx__agent_entry *entry, const struct blx
 
 	if (!files->reloads || !blx__agent_sources_have_definition(entry) ||
 		!blx__agent_sources_are_outdated(entry, tree) ||
-		!blx__agent_inputs_are_reloaded(entry)) {
+		!blx__agent_inputs_are_reloaded(entry, tree)) {
 		return 0;
 	}
 	return (blx__agent_inputs_stamp(entry) + ((uint64_t)files->manner << 32) +

@@ -9,9 +9,10 @@
 #include "core/base/format.h"
 #include "core/base/mem.h"
 #include "store/record/deployment/binding.h"
-#include "store/record/input/delivery.h"
+#include "store/record/input/delivery_parts.h"
 #include "store/record/input/kept_all.h"
 #include "store/record/cluster/settings.h"
+#include "workload/host/run/agent_sources.h"
 
 struct blx__agent_sources {
 	struct blx__kept_id kept;
@@ -21,6 +22,7 @@ struct blx__agent_sources {
 	uint64_t stamp;    /* that the digest is of */
 	int64_t digest;    /* 0: unknown */
 	bool has_reload;
+	bool has_variables;
 	bool are_reloaded; /* as of the stamp */
 };
 
@@ -38,6 +40,7 @@ void blx__agent_inputs_take(struct blx__agent_entry *entry, const struct blx__se
 	if (inputs->sources != NULL) {
 		inputs->sources->kept = blx__kept_id_of(service);
 		inputs->sources->has_reload = service->reload != 0;
+		inputs->sources->has_variables = service->secret_env_count > 0;
 		memcpy(inputs->sources->secrets, service->secrets, sizeof service->secrets);
 		memcpy(inputs->sources->files, service->files, sizeof service->files);
 	}
@@ -136,9 +139,27 @@ uint64_t blx__agent_inputs_stamp(const struct blx__agent_entry *entry)
 	return entry->inputs.sources != NULL ? entry->inputs.sources->stamp : 0;
 }
 
-bool blx__agent_inputs_are_reloaded(const struct blx__agent_entry *entry)
+/* If the unit's sources are lost, any change may be that of a variable. The leader knows better for
+ * a copy, which it replaces in that case. */
+static bool may_need_new_variable(
+	const struct blx__agent_entry *entry, const struct blx__tree *tree)
 {
-	return entry->inputs.sources != NULL && entry->inputs.sources->are_reloaded;
+	const struct blx__agent_sources *sources = entry->inputs.sources;
+	const struct blx__agent_files *files = entry->inputs.files;
+
+	return files != NULL && files->running.delivery.len > 0
+		       ? blx__delivery_has_outdated_variable(
+				 &files->running.delivery, &sources->kept, tree)
+		       : sources->kept.digest == 0;
+}
+
+bool blx__agent_inputs_are_reloaded(
+	const struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	const struct blx__agent_sources *sources = entry->inputs.sources;
+
+	return sources != NULL && sources->are_reloaded &&
+	       !(sources->has_variables && may_need_new_variable(entry, tree));
 }
 
 void blx__agent_inputs_follow(struct blx__agent_entry *entry, const struct blx__tree *tree)
@@ -166,7 +187,7 @@ static bool has_changed(
 		*ret_started = current; /* an earlier run has ended before its report */
 	}
 	return *ret_started != 0 && current != 0 && current != *ret_started &&
-	       !inputs->sources->are_reloaded;
+	       !blx__agent_inputs_are_reloaded(entry, tree);
 }
 
 bool blx__agent_inputs_are_unreported(

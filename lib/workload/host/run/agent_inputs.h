@@ -10,6 +10,7 @@
 uint64_t blx__agent_inputs_stamp(const struct blx__agent_entry *entry);
 
 /* Returns whether the unit is to take other sources by a reload, as of the same call. */
-bool blx__agent_inputs_are_reloaded(const struct blx__agent_entry *entry);
+bool blx__agent_inputs_are_reloaded(
+	const struct blx__agent_entry *entry, const struct blx__tree *tree);
 
 #endif

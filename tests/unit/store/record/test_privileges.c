@@ -40,8 +40,7 @@ Test(privileges, a_definition_that_cannot_work_is_refused_with_its_cause)
 		{COMMAND "\"groups\":[\"a b\"]", "the name of a group"},
 		{"\"secret_env\":[\"A\"]", "add \"secrets: {A: SECRET}\""},
 		{SECRET "\"secret_env\":[\"a.b\"]", "must be letters"},
-		{SECRET "\"secret_env\":[\"A\"],\"env\":{\"A\":\"1\"}", "both set A"},
-		{SECRET "\"secret_env\":[\"A\"],\"reload\":true", "cannot change a variable"}};
+		{SECRET "\"secret_env\":[\"A\"],\"env\":{\"A\":\"1\"}", "both set A"}};
 
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		blx_error error = BLX_ERROR_INIT;

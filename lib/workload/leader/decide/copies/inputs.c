@@ -33,9 +33,34 @@
 /* The most reloads in a row that puts supersede. The next one runs to its end. */
 #define SUPERSEDED_MAX 16
 
+static bool is_variable(const struct blx__service *template, const struct blx__content *content)
+{
+	BLX__DICT_FOREACH (name, template->secrets) {
+		if (content->kind == BLX__INPUT_SECRET &&
+			strcmp(blx__dict_value(name), content->source) == 0 &&
+			blx__secret_is_variable(template, name)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Returns the serial for a template with the current contents. No reload changes a variable. */
 static const char *serial_of(const struct blx__copies *copies)
 {
-	return blx__template_serial_of_contents(&copies->templates[BLX__TARGET]);
+	const struct blx__service *template = &copies->templates[BLX__TARGET];
+	struct blx__contents contents;
+
+	blx__contents_gather(copies, BLX__TARGET, &contents);
+	for (size_t i = 0; i < contents.count; i++) {
+		const struct blx__content *content = &contents.list[i];
+
+		if ((content->is_outdated || content->kept == NULL) &&
+			is_variable(template, content)) {
+			return BLX__TEMPLATE_RESTART;
+		}
+	}
+	return blx__template_serial_of_contents(template);
 }
 
 static bool is_bound(const struct blx__copies *copies)
