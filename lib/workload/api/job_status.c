@@ -58,17 +58,12 @@ static const char *detail_of(const struct status *status, const struct blx__run 
 
 /* ---- describing ----------------------------------------------------------------- */
 
-/* A failure is over once the job has another definition, because no run can repeat it. A calendar
- * or the arguments of a run ask for work whatever the definition is. */
 static bool is_superseded(const struct status *status, const struct blx__run *run)
 {
-	int64_t digest = blx__job_digest_of(&status->job, run);
+	int64_t digest = blx__job_supersedable(&status->job, run);
 
-	return status->job.calendar[0] == '\0' && blx__service_is_job(&status->service) &&
-	       (run->state == BLX__RUN_FAILED || run->state == BLX__RUN_TIMED_OUT ||
-		       run->state == BLX__RUN_LOST) &&
-	       run->args_count == 0 && digest != 0 &&
-	       digest != blx__run_definition(run, &status->service);
+	return digest != 0 && blx__service_is_job(&status->service) &&
+	       digest != blx__job_definition(&status->service);
 }
 
 /* Returns NULL if out of memory. */

@@ -71,6 +71,19 @@ static void add_deployments(const struct blx__reconcile *reconcile, struct blx__
 	}
 }
 
+static bool is_failing(const struct blx__scene *scene, const struct blx__scene_job *job)
+{
+	const struct blx__scene_service *service = blx__scene_service_of(scene, job->name);
+	int64_t present = service != NULL ? service->job_definition : 0;
+
+	for (size_t i = 0; i < job->failures_count; i++) {
+		if (job->failures[i] == 0 || present == 0 || job->failures[i] == present) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* The scene is current only on the leader. */
 static void add_jobs(const struct blx__reconcile *reconcile, struct blx__metrics *out)
 {
@@ -80,9 +93,11 @@ static void add_jobs(const struct blx__reconcile *reconcile, struct blx__metrics
 
 	blx__metric_begin(out, BLX__GAUGE, "job_is_failing",
 		"1: a run of the job of that name has failed, has timed out or was lost, and no "
-		"later one has succeeded. Only on the leader.");
+		"later one has succeeded, unless another definition has superseded it. Only on the "
+		"leader.");
 	for (size_t i = 0; i < count; i++) {
-		blx__metric_value(out, BLX__LABELS("name", jobs[i]->name), jobs[i]->has_failed);
+		blx__metric_value(out, BLX__LABELS("name", jobs[i]->name),
+			is_failing(&reconcile->scene, jobs[i]));
 	}
 	blx__metric_begin(out, BLX__GAUGE, "job_last_success_timestamp_seconds",
 		"When a run of the job of that name last succeeded; 0: never. Only on the leader.");

@@ -57,6 +57,7 @@ expect 1 "it is not restarted, and keeps its former definition" ship next bad2 g
 [[ $(blx doctor) == *"job run migrate"* ]] || fail "the doctor misses the failed job"
 expect 0 "to release 1, which undoes 5, 6" blx release rollback --wait
 [[ $(blx doctor) != *migrate* ]] || fail "the failure has outlived the rollback: $(blx doctor)"
+[[ $(blx metrics) == *'job_is_failing{name="migrate"} 0'* ]] || fail "the metric counts a former definition"
 [[ $(blx ls) != *Failed* ]] || fail "the failure has outlived the rollback: $(blx ls)"
 answers '[.releases[] | select(.failed).number] == [2, 3, 5, 6]' release ls
 

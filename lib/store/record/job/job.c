@@ -272,13 +272,10 @@ bool blx__job_queue_is_full(const struct blx__job *job)
 static size_t standing_failure(const struct blx__job *job)
 {
 	for (size_t i = job->runs_count; i-- > 0;) {
-		int state = job->runs[i].state;
-
-		if (state == BLX__RUN_SUCCEEDED) {
+		if (job->runs[i].state == BLX__RUN_SUCCEEDED) {
 			break;
 		}
-		if (state == BLX__RUN_FAILED || state == BLX__RUN_TIMED_OUT ||
-			state == BLX__RUN_LOST) {
+		if (blx__run_has_failed(&job->runs[i])) {
 			return i;
 		}
 	}
@@ -296,6 +293,19 @@ static int64_t digest_of(const struct blx__service *service, int64_t started_wit
 	int64_t command = started_with != 0 ? started_with : blx__service_command_digest(service);
 
 	return 1 + (int64_t)blx__crc32c((uint32_t)command, service->unit, strlen(service->unit));
+}
+
+/* A calendar or the arguments of a run ask for work whatever the definition is. */
+int64_t blx__job_supersedable(const struct blx__job *job, const struct blx__run *run)
+{
+	return job->calendar[0] == '\0' && blx__run_has_failed(run) && run->args_count == 0
+		       ? blx__job_digest_of(job, run)
+		       : 0;
+}
+
+int64_t blx__job_definition(const struct blx__service *service)
+{
+	return digest_of(service, 0);
 }
 
 int64_t blx__run_definition(const struct blx__run *run, const struct blx__service *service)

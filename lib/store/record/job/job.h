@@ -139,8 +139,21 @@ static inline bool blx__run_has_ended(const struct blx__run *run)
 	return run->state >= BLX__RUN_SUCCEEDED;
 }
 
+static inline bool blx__run_has_failed(const struct blx__run *run)
+{
+	return run->state == BLX__RUN_FAILED || run->state == BLX__RUN_TIMED_OUT ||
+	       run->state == BLX__RUN_LOST;
+}
+
 /* Returns whether a run has failed, has timed out or was lost, and no later one has succeeded. */
 bool blx__job_is_failing(const struct blx__job *job);
+
+/* Returns the digest of the definition that a run has failed with, if that failure is over once the
+ * job has another one; otherwise 0. */
+int64_t blx__job_supersedable(const struct blx__job *job, const struct blx__run *run);
+
+/* Returns the digest of the present definition of the job with that service. */
+int64_t blx__job_definition(const struct blx__service *service);
 
 /* Returns the digest of the definition that a run has executed, if it ends now. service is that of
  * the job. A run that has not begun counts as one of the present definition. */

@@ -19,6 +19,7 @@
 #include "placement/model.h"
 #include "placement/order.h"
 #include "store/kv/tree.h"
+#include "store/record/job/job.h"
 #include "store/record/table/fields.h"
 #include "store/record/service/movable.h"
 #include "store/record/cluster/settings.h"
@@ -116,6 +117,7 @@ struct blx__scene_service {
 	char partner[BLX_NAME_SIZE]; /* the first service that it must be together with, if any */
 	int64_t copy_digest;         /* 0: it is no copy (deployment/copy.h) */
 	int64_t copy_base;
+	int64_t job_definition; /* blx__job_definition(); 0: it is no job */
 	int64_t reload_failed;
 	int64_t inputs_digest;
 	int64_t outdated_inputs; /* its inputs_digest, if its secrets or files have changed; else 0
@@ -240,8 +242,10 @@ struct blx__scene_deployment {
 struct blx__scene_job {
 	char name[BLX_NAME_SIZE];
 	uint64_t revision;
-	bool is_busy;    /* it has a run that has not ended, or is not scheduled yet */
-	bool has_failed; /* blx__job_is_failing() */
+	bool is_busy; /* it has a run that has not ended, or is not scheduled yet */
+	/* blx__job_supersedable() of each failed run that no success follows. */
+	size_t failures_count;
+	int64_t failures[BLX__JOB_RUNS_MAX];
 	int64_t next_at; /* its next due time; 0: none */
 	int64_t succeeded_at;
 };

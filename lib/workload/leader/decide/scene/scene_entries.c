@@ -82,6 +82,7 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->owner_is_barred = to->has_data && from->owner[0] != '\0' &&
 			      !blx__data_allows(from, from->owner, NULL);
 	to->is_job = blx__service_is_job(from);
+	to->job_definition = to->is_job ? blx__job_definition(from) : 0;
 	to->has_ports = from->ports_count > 0;
 	to->has_address = from->address[0] != '\0';
 	to->is_displaced = from->moved_from[0] != '\0';
@@ -390,7 +391,13 @@ static int take_job(const struct blx__item *item, void *entry)
 	for (size_t i = 0; i < job->runs_count; i++) {
 		to->is_busy |= !blx__run_has_ended(&job->runs[i]);
 	}
-	to->has_failed = blx__job_is_failing(job);
+	to->failures_count = 0;
+	for (size_t i = job->runs_count; i-- > 0 && job->runs[i].state != BLX__RUN_SUCCEEDED;) {
+		if (blx__run_has_failed(&job->runs[i])) {
+			to->failures[to->failures_count++] =
+				blx__job_supersedable(job, &job->runs[i]);
+		}
+	}
 	to->next_at = blx__job_next(job);
 	to->succeeded_at = job->succeeded_at;
 	return blx__job_check(job, NULL);
