@@ -163,6 +163,9 @@ static int promote_service(
 		if (blx__setting_of(promotion->tree, BLX__SETTING_VERSION) >=
 			BLX__FORMAT_SERVICE_FAILURES) {
 			blx__service_clear_failed_nodes(service);
+			/* The time of the old state is no origin for the new one. */
+			service->timestamp =
+				service->state != BLX_SERVICE_UNKNOWN ? service->timestamp : 0;
 		}
 	} else if (service->owner[0] != '\0' && service->migration[0] == '\0') {
 		/* Its host has stopped it on purpose, which must not count as a failure. */

@@ -35,6 +35,7 @@ static void recover_service(struct blx__service *service)
 	if (service->wanted == BLX_SERVICE_RUNNING) {
 		memset(service->node, 0, sizeof service->node);
 		service->state = BLX_SERVICE_UNKNOWN;
+		service->timestamp = 0; /* that of the old state is no origin for the new one */
 		(void)snprintf(service->detail, sizeof service->detail,
 			"the cluster was recovered: a host of the old one may still run it; see "
 			"\"blixard kv get /:config/recovered.fence\"");

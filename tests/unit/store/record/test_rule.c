@@ -181,6 +181,19 @@ Test(rule, a_recovery_loses_the_trace_also_of_a_stopped_service, .init = begin, 
 	blx__free(text);
 }
 
+Test(rule, a_recovery_keeps_no_time_of_a_state_that_it_replaces, .init = begin, .fini = end)
+{
+	char *text;
+
+	cr_assert_eq(blx__record_recover(
+			     put("/:services/db", "{\"wanted\":\"Running\",\"state\":\"Running\","
+						  "\"timestamp\":\"2026-01-01T00:00:00Z\"}"),
+			     &text),
+		0);
+	cr_assert_null(strstr(text, "2026"), "%s", text);
+	blx__free(text);
+}
+
 Test(rule, a_recovery_starts_no_run_that_the_old_cluster_may_have_started, .init = begin,
 	.fini = end)
 {
