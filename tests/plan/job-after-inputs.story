@@ -29,3 +29,10 @@ when a client deletes /:files/old
 when app crashes
 then app has on b the files two within 20 s
 then app runs on b as /v1 5000 within 20 s
+
+# A drain asks the next host about the former definition, and not about the secret that the new one lacks.
+when host a is back
+when 30 s pass
+when an operator drains b
+then app runs on a as /v1 5000 within 20 s
+then app is ready within 5 s

@@ -8,6 +8,7 @@
 #include "store/kv/path.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/input/render.h"
+#include "store/record/service/former.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/own_keys.h"
 #include "store/record/table/names.h"
@@ -32,7 +33,8 @@ static void observe(struct blx__agent_entry *entry, struct blx__agent_view *view
 {
 }
 
-/* NULL: there is no such record, or out of memory. Free it with blx__free(). */
+/* Returns the definition that a start would get. NULL: there is no such record, or out of memory.
+ * Free it with blx__free(). */
 static struct blx__service *read_service(
 	const struct blx__agent_entry *entry, const struct blx__tree *tree)
 {
@@ -53,6 +55,9 @@ static struct blx__service *read_service(
 	blx__free(service->extra);
 	service->extra = NULL;
 	blx__own_keys_hide(service, (uint32_t)blx__setting_of(tree, BLX__SETTING_VERSION));
+	if (service->awaits_job) {
+		(void)blx__former_restore(service, tree);
+	}
 	return service;
 }
 
