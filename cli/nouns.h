@@ -87,6 +87,10 @@ void regions_follow_source(struct ctx *ctx, uint32_t flags);
 const json_t *releases_read(struct ctx *ctx);
 /* Returns one of these releases. NULL: there is none of that number. */
 json_t *release_find(const json_t *releases, long long number);
+/* Likewise for the release of an entry. */
+json_t *release_of(const json_t *releases, const char *name);
+/* Returns the template of its title, for out_table_fill(). */
+const char *release_template(const json_t *release);
 /* These set "release" in a status, unless there is none: to this one, and to that of an entry. */
 void release_add(const struct ctx *ctx, json_t *status, const json_t *release);
 void release_add_of(struct ctx *ctx, json_t *status, const char *name);

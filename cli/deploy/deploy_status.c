@@ -94,7 +94,7 @@ static void print_status(const struct ctx *ctx, const json_t *status)
 	out_table_add_field(&table, "rollout", rollout_of(status));
 	out_table_add_field(&table, "release", release_line(ctx, status));
 	out_table_add_fields(&table, status, figures);
-	out_table_add_field(&table, "verdict", deployment_verdict(status));
+	out_table_add_field(&table, "verdict", deployment_word(status));
 	out_table_add_fields(&table, status, causes);
 	if (status_has(status, "address")) {
 		out_table_add_field(

@@ -15,4 +15,11 @@ static inline const char *deployment_verdict(const json_t *status)
 	return is_degraded ? "Degraded" : status_text(status, "verdict");
 }
 
+/* The same for a table, which also tells a start from a fault. */
+static inline const char *deployment_word(const json_t *status)
+{
+	return status_flag(status, "starting") ? blx__verdicts_word(status)
+					       : deployment_verdict(status);
+}
+
 #endif

@@ -133,6 +133,11 @@ const char *record_detail(const json_t *record)
 	return is_well ? status_text(record, "detail") : "";
 }
 
+void record_add_verdict(struct out_table *table, const json_t *record)
+{
+	out_table_add(table, blx__verdicts_word(record));
+}
+
 bool record_is_paused(const json_t *record)
 {
 	return status_is(record, "state", "Running") && status_is(record, "reason", "GuestPaused");
@@ -173,7 +178,8 @@ static const char *remark_of(const struct ctx *ctx, const json_t *record)
 		return "paused";
 	}
 	if (is_unready(record) && status_is(record, "state", "Running")) {
-		return ctx_format(ctx, "not ready%s", pending);
+		return ctx_format(ctx, "not ready%s%s",
+			status_flag(record, "starting") ? " yet" : "", pending);
 	}
 	if (is_unready(record) && status_has_text(record, "cause")) {
 		return ctx_format(ctx, "%s%s", status_text(record, "cause"), pending);

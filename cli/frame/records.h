@@ -32,6 +32,8 @@ const char *record_detail(const json_t *record);
 /* Returns the NOTE that "svc ls" and "vm ls" print for a record. The run owns it. */
 const char *record_note(const struct ctx *ctx, const blx_list_entry *entry,
 	const blx_record *record, const struct verdict *verdict);
+/* The cell with the verdict for people. */
+void record_add_verdict(struct out_table *table, const json_t *record);
 /* Returns whether the guest of a running VM is paused. */
 bool record_is_paused(const json_t *record);
 /* Returns the state of a service or a VM for people. The record on a lost host stays "Running". */

@@ -70,9 +70,12 @@ void out_table_add_fields(
 	struct out_table *table, const json_t *root, const struct status_column *fields)
 {
 	for (; fields->head != NULL; fields++) {
-		char *text = out_filled(root, fields->cell);
+		char *text = fields->add == NULL ? out_filled(root, fields->cell) : NULL;
 
-		if (text != NULL && text[0] != '\0') {
+		if (fields->add != NULL) {
+			out_table_add(table, fields->head);
+			fields->add(table, root);
+		} else if (text != NULL && text[0] != '\0') {
 			out_table_add_field(table, fields->head, text);
 		} else if (fields->if_empty != NULL) {
 			out_table_add_field(table, fields->head, fields->if_empty);

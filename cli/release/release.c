@@ -25,6 +25,13 @@ json_t *release_find(const json_t *releases, long long number)
 	return NULL;
 }
 
+json_t *release_of(const json_t *releases, const char *name)
+{
+	const json_t *entry = json_object_get(json_object_get(releases, "entries"), name);
+
+	return release_find(releases, status_integer(entry, "release"));
+}
+
 void release_add(const struct ctx *ctx, json_t *status, const json_t *release)
 {
 	json_t *brief = release != NULL ? KEEP(ctx, json_deep_copy(release)) : NULL;
@@ -37,18 +44,23 @@ void release_add(const struct ctx *ctx, json_t *status, const json_t *release)
 
 void release_add_of(struct ctx *ctx, json_t *status, const char *name)
 {
-	const json_t *releases = releases_read(ctx);
-	const json_t *entry = json_object_get(json_object_get(releases, "entries"), name);
+	release_add(ctx, status, release_of(releases_read(ctx), name));
+}
 
-	release_add(ctx, status, release_find(releases, status_integer(entry, "release")));
+const char *release_template(const json_t *release)
+{
+	bool has_label = status_has_text(release, "label");
+
+	if (status_has(release, "rollback_to")) {
+		return has_label ? "{number} (as {rollback_to}) {label}"
+				 : "{number} (as {rollback_to})";
+	}
+	return has_label ? "{number} {label}" : "{number}";
 }
 
 const char *release_title(const struct ctx *ctx, const json_t *release)
 {
-	return ctx_format(ctx, "%s%s%s", ctx_fill(ctx, release, "{number}"),
-		status_has(release, "rollback_to") ? ctx_fill(ctx, release, " (as {rollback_to})")
-						   : "",
-		status_has_text(release, "label") ? ctx_fill(ctx, release, " {label}") : "");
+	return ctx_fill(ctx, release, release_template(release));
 }
 
 const char *release_line(const struct ctx *ctx, const json_t *status)

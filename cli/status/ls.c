@@ -135,10 +135,10 @@ static void add_deployment(struct overview *overview, const json_t *status)
 		with_unconfirmed_stops(ctx, status, deployment_note(ctx, status)));
 
 	add_fields(ctx, row,
-		json_pack("{s:s, s:s, s:I, s:I, s:s}", "verdict", verdict, "cause",
-			status_text(status, "cause"), "ready",
-			(json_int_t)status_integer(status, "ready"), "wanted", wanted, "rollout",
-			status_text(status, "rollout")));
+		json_pack("{s:s, s:b, s:s, s:I, s:I, s:s}", "verdict", verdict, "starting",
+			status_flag(status, "starting"), "cause", status_text(status, "cause"),
+			"ready", (json_int_t)status_integer(status, "ready"), "wanted", wanted,
+			"rollout", status_text(status, "rollout")));
 	FOREACH_ITEM (copy, json_object_get(status, "copies")) {
 		if (is_on_its_node(ctx, copy)) {
 			add_node(ctx, row, status_text(copy, "node"));
@@ -225,8 +225,8 @@ static void add_record(struct overview *overview, int kind, const blx_list_entry
 		record_note(ctx, entry, record, verdict));
 
 	add_fields(ctx, row,
-		json_pack("{s:s, s:o, s:i, s:i}", "verdict", verdict_name, "cause",
-			out_json_text(verdict->cause), "ready",
+		json_pack("{s:s, s:b, s:o, s:i, s:i}", "verdict", verdict_name, "starting",
+			verdict->is_starting, "cause", out_json_text(verdict->cause), "ready",
 			verdict->verdict == BLX_VERDICT_READY, "wanted",
 			strcmp(blx_record_text(record, "wanted"), "Running") == 0));
 	add_node(ctx, row, blx_record_text(record, kind == KIND_VM ? "host_node" : "node"));
@@ -259,12 +259,29 @@ static void add_records(struct overview *overview, int kind, int record_kind)
 
 /* ---- the verb ------------------------------------------------------------------- */
 
+static void add_state(struct out_table *table, const json_t *row)
+{
+	out_table_add(table,
+		status_flag(row, "starting") ? blx__verdicts_word(row) : status_text(row, "state"));
+}
+
 static void add_ready(struct out_table *table, const json_t *row)
 {
 	if (status_has(row, "wanted")) {
 		out_table_fill(table, row, "{ready}/{wanted}");
 	} else {
 		out_table_add(table, "-");
+	}
+}
+
+static void add_release(struct out_table *table, const json_t *row)
+{
+	const json_t *release = json_object_get(row, "release");
+
+	if (release == NULL) {
+		out_table_add(table, "-");
+	} else {
+		out_table_fill(table, release, release_template(release));
 	}
 }
 
@@ -302,17 +319,25 @@ static void read_rows(struct overview *overview)
 
 VERB(ls, VERB_CONNECTED)
 {
-	static const struct status_column columns[] = {{"NAME", "name"}, {"KIND", "kind"},
-		{"STATE", "state"}, {"READY", .add = add_ready}, {"WHERE", .add = add_where},
-		{"NOTE", "{note}"}, {0}};
+	struct status_column columns[] = {{"NAME", "name"}, {"KIND", "kind"},
+		{"STATE", .add = add_state}, {"READY", .add = add_ready},
+		{"WHERE", .add = add_where}, {"RELEASE", .add = add_release}, {"NOTE", "{note}"},
+		{0}};
+	struct status_column *release_column = &columns[COUNT(columns) - 3];
 	static const int order[] = {KIND_SERVICE, KIND_DEPLOYMENT, KIND_JOB, KIND_VM};
 	struct overview overview = {.ctx = ctx, .stale = stale_report(ctx, NULL)};
 	json_t *items = KEEP(ctx, json_array());
+	const json_t *releases;
 	json_t *root;
 
 	read_rows(&overview);
+	releases = releases_read(ctx);
+	if (status_count(releases, "releases") == 0) {
+		memmove(release_column, release_column + 1, 2 * sizeof *release_column);
+	}
 	for (size_t i = 0; i < COUNT(order); i++) {
 		FOREACH_FIELD (name, row, overview.rows[order[i]]) {
+			release_add(ctx, row, release_of(releases, name));
 			ctx_append_new(ctx, items, json_incref(row));
 		}
 	}

@@ -304,8 +304,8 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	const struct stale *stale)
 {
 	static const struct status_column states[] = {{"ready", "{ready}"},
-		{"verdict", "{verdict}"}, {"cause", "{cause}"}, {"wanted", "{wanted}"},
-		{"node", "{node}"}, {0}};
+		{"verdict", .add = record_add_verdict}, {"cause", "{cause}"},
+		{"wanted", "{wanted}"}, {"node", "{node}"}, {0}};
 	static const struct status_column ownership[] = {{"manager", "{manager}"},
 		{"owner", "{owner}", .if_empty = "none"}, {"fencing token", "{epoch}"},
 		{"colocation", "{colocation}"}, {0}};

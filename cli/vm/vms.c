@@ -176,7 +176,8 @@ static int print_status(
 	const struct ctx *ctx, const json_t *vm, const blx_vm_site *tie, const struct stale *stale)
 {
 	static const struct status_column fields[] = {{"wanted", "{wanted}"},
-		{"verdict", "{verdict}"}, {"cause", "{cause}"}, {"node", "{host_node}"}, {0}};
+		{"verdict", .add = record_add_verdict}, {"cause", "{cause}"},
+		{"node", "{host_node}"}, {0}};
 	const json_t *runner = json_object_get(vm, "runner");
 	struct out_table table = {.columns = 2};
 	const char *name = "runner ignores";

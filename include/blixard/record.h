@@ -125,6 +125,8 @@ enum blx_record_kind {
 	 *	                 the unit, by the current owner or, without one, the previous
 	 *	readiness        enum blx_readiness: what its check or its driver says
 	 *	                 (see blx_service_verdict())
+	 *	starting         boolean: its check is within "grace", or it waits for something
+	 *	                 in "after" that starts or runs (see BLX_VERDICT_ALLOW_START)
 	 *	seen_user, seen_uid
 	 *	                 the user that runs the unit, and its id on that host. Both are
 	 *	                 valid while seen is Running; an empty seen_user is not known
@@ -462,10 +464,13 @@ enum blx_verdict {
 /* Begins the "identity" of a data_stamp until the host has found a file in the directory. */
 #define BLX_DATA_STAMP_EMPTY "empty:"
 
-/* What the caller of blx_service_verdict() knows beside the records. */
+/* What the caller of blx_service_verdict() knows beside the records, or asks for. */
 enum blx_verdict_flags {
-	BLX_VERDICT_OUTDATED = 1,     /* they are from a stale replica */
-	BLX_VERDICT_LEASE_EXPIRED = 2 /* the host lease of the service's node has expired */
+	BLX_VERDICT_OUTDATED = 1,      /* they are from a stale replica */
+	BLX_VERDICT_LEASE_EXPIRED = 2, /* the host lease of the service's node has expired */
+	/* A start that is within its time is Pending, and not Down: its check fails during "grace",
+	 * or it waits for something in "after" that starts or runs. */
+	BLX_VERDICT_ALLOW_START = 4
 };
 
 enum blx_service_state {

@@ -103,9 +103,7 @@ shows("it is being migrated", "Not ready yet")
 picture("page-service")
 visit("Overview")
 shows(r"web n3 n2 Starting\w* .* operator", "Migrations")
-browser.resize(1100, 1150)
-picture("page")
-browser.resize(1100, 900)
+picture("page-migration")
 (DIR / "hold").unlink()
 shows("n2 web Running", "Services")
 shows("None", "Migrations")
@@ -189,7 +187,7 @@ visit("Overview")
 shows(r"database service Ready 1/1 n1 .* app deployment Ready 2/2 n\d, n\d 2 def456", "Applications")
 assert "app." not in text("Applications")
 shows(r"2 def456 .* app \(command\) 1 abc123 .* \+app", "Releases")
-picture("page-releases")
+picture("page")
 press("app", '[aria-label="Applications"]')
 shows("Release 2 def456 Version 2", "Rollout")
 shows("2 Complete .* 2 def456 .* 1 Complete .* 1 abc123", "Versions")
@@ -197,6 +195,22 @@ shows("Running", "Events")
 assert not re.search("fails|host_", text("Events")), text("Events")
 blixard("deploy", "stop", "app", "--wait")
 blixard("deploy", "rm", "app")
+
+print("-- a start that takes its time is not red")
+blixard("apply", "-", "--label", "slow", input="""services:
+  shop: {wanted: running, command: [/bin/sleep, inf], ports: {http: 8080}, check: {tcp: http, grace: 5m}}
+  app: {copies: 1, command: [/bin/sleep, inf], after: [shop]}""")
+visit("Overview")
+shows(r"shop service Starting 0/1 .* has not passed yet.* app deployment Starting 0/1 .* waits for shop", "Applications")
+assert browser.value("document.querySelector('#view .bad')?.textContent ?? ''") == ""
+listed = subprocess.run([os.environ["BLIXARD"], "--socket", DIR / "h1/sock", "ls"], capture_output=True, text=True)
+assert re.search(r"(?m)^shop +service +Starting +0/1 +n\d +3 slow ", listed.stdout), listed.stdout
+press("shop", '[aria-label="Applications"]')
+shows("has not passed yet", "Not ready yet")
+assert browser.value("document.querySelector('#view .bad')?.textContent ?? ''") == ""
+for noun, name in ("deploy", "app"), ("svc", "shop"):
+    blixard(noun, "stop", name, "--wait")
+    blixard(noun, "rm", name)
 
 print("-- why a service is not placed")
 blixard("svc", "define", "large", "--memory", "16GiB", "--", "/bin/sleep", "infinity")

@@ -309,6 +309,20 @@ static bool is_not_ready(char **args)
 	return !is_ready(args);
 }
 
+static bool is_starting(char **args)
+{
+	json_t *service = record_of("services", args[0]);
+	bool is = json_is_true(json_object_get(service, "starting"));
+
+	json_decref(service);
+	return is;
+}
+
+static bool is_not_starting(char **args)
+{
+	return !is_starting(args);
+}
+
 static bool is_current(char **args)
 {
 	return !is_restart_pending(args);
@@ -588,6 +602,8 @@ const struct fact facts[] = {
 	{"* runs on * as ...", was_started_with}, /* program and stop timeout */
 	{"* is ready", is_ready},
 	{"* is not ready", is_not_ready},
+	{"* is starting", is_starting},
+	{"* is not starting", is_not_starting},
 	{"* needs a restart", is_restart_pending},
 	{"* needs no restart", is_current},
 	{"* runs nowhere", runs_nowhere},

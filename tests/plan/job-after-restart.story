@@ -3,7 +3,7 @@ given host a
 when an operator defines the job schema with command ["/migrate1"]
 given app is defined command ["/v1"] after ["schema"]
 when an operator starts app
-then app says waits for schema, which is a job that has yet to succeed within 5 s
+then app says waits for schema, which is a job that has never run within 5 s
 when an operator runs the job schema
 then schema runs on a within 3 s
 when the record of app says restart 1 start_request 2

@@ -88,6 +88,8 @@ static int decide(struct blx__verdict_reader *reader, struct blx__service_facts 
 
 	words.node = node;
 	blx__verdict_explain(cause, facts, &words, ret_cause);
+	reader->is_starting =
+		blx__verdict_for(cause, facts, BLX_VERDICT_ALLOW_START) != blx__verdict_of(cause);
 	return blx__verdict_of(cause);
 }
 

@@ -17,6 +17,7 @@ struct blx__verdict_reader {
 	json_t *sound;              /* owned; [member, lease_epoch] of each node that is sound */
 	/* The age at which a replica is outdated, if one of a group with services is. Else 0. */
 	uint64_t group_limit_ms;
+	bool is_starting; /* the last verdict was Down only because a start takes its time */
 };
 
 /* Finds out whether the replicas are outdated. After a failure they count as outdated. */

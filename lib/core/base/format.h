@@ -170,6 +170,9 @@
 /* The first version with "secret_env", and the fields of record/service/privileges.h. */
 #define BLX__FORMAT_PRIVILEGES 7
 
+/* The first version whose hosts tell a start that takes its time from a fault. */
+#define BLX__FORMAT_STARTING 7
+
 /* The first version whose members report links that lose packets. */
 #define BLX__FORMAT_LINK_FAULTS 7
 

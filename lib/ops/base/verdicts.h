@@ -32,7 +32,8 @@ struct verdicts {
 };
 
 struct verdict {
-	int verdict; /* enum blx_verdict */
+	int verdict;      /* enum blx_verdict */
+	bool is_starting; /* it is Down only because a start takes its time */
 	char cause[BLX_CAUSE_SIZE];
 };
 
@@ -63,6 +64,16 @@ static inline bool blx__verdicts_object_is_well(const json_t *object)
 
 	return name == NULL || strcmp(name, blx__verdicts_name(BLX_VERDICT_READY)) == 0 ||
 	       strcmp(name, blx__verdicts_name(BLX_VERDICT_IDLE)) == 0;
+}
+
+/* Returns the word for people about an object that has a verdict. */
+static inline const char *blx__verdicts_word(const json_t *object)
+{
+	const char *name = json_string_value(json_object_get(object, "verdict"));
+
+	return json_is_true(json_object_get(object, "starting")) ? "Starting"
+	       : name != NULL                                    ? name
+								 : "";
 }
 
 /* Notes how current the replicas are. status is that of the asked member, and may be NULL. */
@@ -171,6 +182,15 @@ static inline int blx__verdicts_of_record(struct verdicts *verdicts, const blx_r
 	return verdict;
 }
 
+/* Returns whether that verdict of this very record is Down only because a start takes its time. */
+static inline bool blx__verdicts_is_start(
+	struct verdicts *verdicts, const blx_record *record, int verdict)
+{
+	return verdict == BLX_VERDICT_DOWN &&
+	       blx__verdicts_of_record(verdicts, record, BLX_VERDICT_ALLOW_START, NULL) ==
+		       BLX_VERDICT_PENDING;
+}
+
 /* Judges a service or a VM. A VM that is to run gets the verdict of its service. */
 static inline void blx__verdicts_ask(struct verdicts *verdicts, const char *name,
 	const blx_record *record, struct verdict *ret_verdict)
@@ -185,14 +205,17 @@ static inline void blx__verdicts_ask(struct verdicts *verdicts, const char *name
 
 	ret_verdict->verdict = blx__verdicts_of_record(verdicts, is_derived ? service : record,
 		blx__verdicts_check_group(verdicts, name), ret_verdict->cause);
+	ret_verdict->is_starting = blx__verdicts_is_start(
+		verdicts, is_derived ? service : record, ret_verdict->verdict);
 	blx_record_free(service);
 }
 
-/* Sets the keys "verdict" and "cause" of an object. Returns -1 if out of memory. */
+/* Sets the keys "verdict", "starting" and "cause" of an object. Returns -1 if out of memory. */
 static inline int blx__verdicts_put(json_t *object, const struct verdict *verdict)
 {
 	return json_object_set_new(
 		       object, "verdict", json_string(blx__verdicts_name(verdict->verdict))) |
+	       json_object_set_new(object, "starting", json_boolean(verdict->is_starting)) |
 	       json_object_set_new(object, "cause", json_string(verdict->cause));
 }
 

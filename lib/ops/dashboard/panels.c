@@ -290,7 +290,8 @@ static json_t *service_row(const char *name, const json_t *service)
 	return json_pack("[oooooo]", field_cell(service, "owner"), cell(name),
 		judged_cell(service, "state",
 			!blx__verdicts_object_is_well(service) &&
-				!blx__field_is(service, "verdict", "Pending")),
+				!blx__field_is(service, "verdict", "Pending") &&
+				!json_is_true(json_object_get(service, "starting"))),
 		field_cell(service, "wanted"), age_cell(service),
 		field_cell(
 			service, blx__field_is(service, "verdict", "Idle") ? "detail" : "cause"));

@@ -128,6 +128,9 @@ static void check_vip(struct exam *exam, const char *name, const json_t *vip)
 /* Returns whether the service needs no further finding. */
 static bool report_verdict(struct exam *exam, const char *name, const json_t *service)
 {
+	if (has(service, "starting")) {
+		return report_pending(exam, name, service);
+	}
 	if (blx__field_is(service, "verdict", "Down")) {
 		report_down(exam, name, service);
 		return true;

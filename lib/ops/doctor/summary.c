@@ -199,6 +199,7 @@ static void derive_verdicts(struct reader *reader, const char *name, const blx_r
 	set_string(reader, "verdict", blx__verdicts_name(verdict));
 	set_string(reader, "cause", cause);
 	set_flag(reader, "is_ready", verdict == BLX_VERDICT_READY);
+	set_flag(reader, "starting", blx__verdicts_is_start(reader->verdicts, record, verdict));
 	set_flag(reader, "restart_pending",
 		blx_service_is_restart_pending(record, &is, NULL) == 0 && is);
 	set_string(reader, "definition_error", is_invalid ? error.message : NULL);

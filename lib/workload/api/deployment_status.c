@@ -37,9 +37,11 @@ struct status {
 	size_t ready;
 	size_t unconfirmed;
 	size_t down;
-	size_t starting;        /* active and Pending, but not in maintenance */
-	size_t stuck;           /* down, and not only waiting for what they are after */
-	size_t with_old_inputs; /* active */
+	size_t starting;   /* active and Pending, but not in maintenance */
+	size_t on_the_way; /* those that have not failed, and those that are Down only for a start
+			    */
+	size_t stuck;      /* down, and not only waiting for what they are after */
+	size_t with_old_inputs;                         /* active */
 	char cause[BLX_NAME_SIZE + 2 + BLX_CAUSE_SIZE]; /* of a copy that is to run; empty: none */
 	size_t updated;                                 /* active, with the target's template */
 	size_t ending;                                  /* not active, and not stopped yet */
@@ -116,6 +118,9 @@ static int add_copy(struct status *status, const blx_list_entry *entry)
 		status->stuck += verdict == BLX_VERDICT_DOWN &&
 				 copy->reason != BLX_REASON_DEPENDENCY_PENDING;
 		status->starting += verdict == BLX_VERDICT_PENDING && !copy->maintenance;
+		status->on_the_way += status->verdicts->is_starting ||
+				      (verdict == BLX_VERDICT_PENDING && !copy->maintenance &&
+					      copy->failures <= copy->failures_before);
 	}
 	status->active += is_active;
 	status->ending += is_ending;
@@ -128,17 +133,17 @@ static int add_copy(struct status *status, const blx_list_entry *entry)
 		status->busy_revision = entry->revision;
 	}
 	return json_array_append_new(status->copies,
-		json_pack("{s:s, s:s, s:I, s:s, s:b, s:b, s:I, s:s, s:s, s:s, s:o, s:s}", "name",
-			entry->name, "node", blx__copy_node(copy), "version",
+		json_pack("{s:s, s:s, s:I, s:s, s:b, s:b, s:I, s:s, s:s, s:b, s:s, s:o, s:s}",
+			"name", entry->name, "node", blx__copy_node(copy), "version",
 			(json_int_t)version_of(&status->record, copy->copy_digest), "state",
 			blx__record_name(BLX_RECORD_SERVICE, "state", copy->state), "ready",
 			is_ready, "withdrawn", !is_active, "failures", (json_int_t)copy->failures,
 			"detail",
 			is_ready && copy->reload_error[0] != '\0' ? copy->reload_error
 								  : copy->detail,
-			"verdict", blx__verdict_name(verdict), "cause", cause, "left",
-			left_of(copy), "user",
-			copy->seen == BLX_SERVICE_RUNNING ? copy->seen_user : ""));
+			"verdict", blx__verdict_name(verdict), "starting",
+			status->verdicts->is_starting, "cause", cause, "left", left_of(copy),
+			"user", copy->seen == BLX_SERVICE_RUNNING ? copy->seen_user : ""));
 }
 
 static void note_vip(struct status *status, const char *name)
@@ -370,6 +375,17 @@ static int verdict_of(const struct status *status)
 		       : BLX_VERDICT_PENDING;
 }
 
+/* Returns whether the verdict or the cause shows a lack only because copies take their time to
+ * start. */
+static bool is_starting(const struct status *status)
+{
+	bool is_rolling = blx__deployment_target(&status->record)->state == BLX__VERSION_PENDING;
+
+	return status->on_the_way > 0 && status->ready + status->on_the_way == status->active &&
+	       (status->ready > 0 ? is_rolling && vip_verdict(status) != BLX_VERDICT_DOWN
+				  : status->down > 0);
+}
+
 /* Says why copies or the address are not ready. Empty: all are. NULL: out of memory. */
 static json_t *cause_of(const struct status *status)
 {
@@ -423,15 +439,16 @@ static json_t *status_json(const struct status *status)
 	}
 	blx__version_failure(
 		target->detail[0] != '\0' ? target : last_of_operator(status), failure);
-	root = json_pack(
-		"{s:s, s:I, s:s, s:b, s:I, s:I, s:s, s:s, s:s, s:o, s:O, s:o, s:s, s:o, s:o, s:o}",
+	root = json_pack("{s:s, s:I, s:s, s:b, s:I, s:I, s:s, s:s, s:s, s:o, s:O, s:o, s:s, s:b, "
+			 "s:o, s:o, s:o}",
 		"name", status->name, "version", (json_int_t)target->version, "rollout",
 		rollout_of(status), "settled", is_settled(status), "ready",
 		(json_int_t)status->ready, "updated", (json_int_t)status->updated, "waits_for",
 		blx__deployment_waits[record->waits_for], "detail", record->detail, "failure",
 		failure, "definition", blx__deployment_definition(record, target), "copies",
 		status->copies, "versions", versions, "verdict",
-		blx__verdict_name(verdict_of(status)), "cause", cause_of(status), "skipped_nodes",
+		blx__verdict_name(verdict_of(status)), "starting", is_starting(status), "cause",
+		cause_of(status), "skipped_nodes",
 		blx__deployment_skipped(status->verdicts->client, status->verdicts->until_ns,
 			status->name, record, status->copies),
 		"failed_nodes", blx__deployment_failed_nodes(record, status->copies));

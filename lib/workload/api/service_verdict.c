@@ -94,7 +94,8 @@ int blx_service_verdict(const blx_record *service, const blx_record *node, uint3
 			"judge a service: needs the record of a service or a VM, that of a node or "
 			"NULL, and ret_verdict");
 	}
-	if ((flags & ~(uint32_t)(BLX_VERDICT_OUTDATED | BLX_VERDICT_LEASE_EXPIRED)) != 0) {
+	if ((flags & ~(uint32_t)(BLX_VERDICT_OUTDATED | BLX_VERDICT_LEASE_EXPIRED |
+				 BLX_VERDICT_ALLOW_START)) != 0) {
 		return blx__error_set(
 			error, BLX_EINVAL, "judge a service: unknown flags %#x", (unsigned)flags);
 	}
@@ -102,7 +103,7 @@ int blx_service_verdict(const blx_record *service, const blx_record *node, uint3
 		service->facts, node != NULL ? node->node_facts : blx__node_facts_of(NULL), flags);
 	rv = ret_cause != NULL ? explain(service, node, cause, ret_cause, error) : 0;
 	if (rv == 0) {
-		*ret_verdict = blx__verdict_of(cause);
+		*ret_verdict = blx__verdict_for(cause, service->facts, flags);
 	}
 	return rv;
 }

@@ -4,8 +4,8 @@ import {buttons, runs} from "./actions.js";
 import {cpuUsed, events, failure, inputs, logsLink, memoryUsed, usageFacts} from "./causes.js";
 import {age, columns, cpus, facts, h, href, link, mark, mib, note, number, pairs, panel, pre, section}
 	from "./dom.js";
-import {COLUMNS, addresses, groupsOf, health, hostStatus, markState, nextRun, readiness, stateOf, verdict,
-	why} from "./lists.js";
+import {COLUMNS, addresses, groupsOf, health, hostStatus, isPassing, markState, nextRun, readiness, stateOf,
+	verdict, why} from "./lists.js";
 import {problemsOf} from "./overview.js";
 import {releaseOf, releases} from "./releases.js";
 
@@ -61,9 +61,10 @@ function failureOf(view, record, node) {
 	const {kind, name} = view;
 	const hasFailed = record.failures > 0 && record.wanted === "Running";
 	const text = why(record) || (hasFailed && ["It runs now, and last failed ", age(record.failed_at), " ago."]);
-	const isPending = record.verdict === "Pending" && !hasFailed && record.readiness !== "NotReady";
+	const isPending = record.starting ||
+		(record.verdict === "Pending" && !hasFailed && record.readiness !== "NotReady");
 
-	return failure(view, {text, isDown: record.verdict === "Down", isPending,
+	return failure(view, {text, isDown: record.verdict === "Down" && !record.starting, isPending,
 		log: !isPending && node && {kind, name, node}});
 }
 
@@ -155,15 +156,15 @@ async function deployment(view) {
 	const progress = (label, count) =>
 		[h("progress", {value: count, max: wanted || 1, "aria-label": label}), `${count} of ${wanted}`];
 	const troubled = copies.filter(copy => isTroubled(copy) && !copy.withdrawn && copy.node);
-	const worst = troubled.find(copy => copy.verdict === "Down") ?? troubled[0];
-	const isDown = status.verdict === "Down" || status.failure;
+	const worst = troubled.find(copy => copy.verdict === "Down" && !copy.starting) ?? troubled[0];
+	const isDown = (status.verdict === "Down" && !status.starting) || status.failure;
 	const measured = copies.filter(copy => copy.state === "Running").slice(0, MEASURED_COPIES);
 	const used = show => copy => measured.includes(copy) && show(view, {kind: "services", name: copy.name});
 
 	return [
 		buttons(view, status),
 		failure(view, {text: status.failure || (status.verdict !== "Idle" && status.cause) || status.detail,
-			isDown, isPending: !isDown && !troubled.some(copy => copy.verdict !== "Pending" || copy.failures > 0),
+			isDown, isPending: !isDown && !troubled.some(copy => !isPassing(copy) || copy.failures > 0),
 			log: worst && {kind: "services", name: worst.name, node: worst.node}}),
 		section("Rollout", facts({
 			State: mark(status.rollout, status.failure ? "bad" : !status.settled && "warn"),
@@ -174,7 +175,7 @@ async function deployment(view) {
 		panel("Copies", {Copy: copy => link("services", copy.name), Version: copy => copy.version || "",
 			State: copy => copy.state,
 			Ready: copy => copy.withdrawn ? "withdrawn" : copy.ready ? mark("yes", "good")
-				: copy.verdict === "Pending" ? mark("not yet", "warn") : mark("no", "bad"),
+				: isPassing(copy) ? mark("not yet", "warn") : mark("no", "bad"),
 			Node: copy => link("nodes", copy.node), Failures: copy => copy.failures,
 			"CPUs used": used(cpuUsed), "Memory used": used(memoryUsed), Why: why}, copies),
 		panel("Versions", {Version: one => one.version,

@@ -9,13 +9,15 @@ const PASSING = /^(Starting|Stopping|Migrating|Draining|Progressing|Paused|Await
 export const markState = (state, needsAttention) =>
 	mark(state, needsAttention && (PASSING.test(state) ? "warn" : "bad"));
 // What only starts or stops is no failure.
+export const isPassing = row => row.verdict === "Pending" || Boolean(row.starting);
 export const stateOf = (row, needsAttention, state = row.state) =>
-	row.verdict === "Pending" ? mark(state, "warn") : markState(state, needsAttention);
+	isPassing(row) ? mark(state, "warn") : markState(state, needsAttention);
 const flagged = field => row => markState(row[field], row.attention);
-export const readiness = ({state, readiness: result, verdict: word}) => state === "Running" &&
-	{Ready: word === "Ready" && mark("passes", "good"), NotReady: mark("fails", "bad")}[result];
+export const readiness = ({state, readiness: result, verdict: word, starting}) => state === "Running" &&
+	{Ready: word === "Ready" && mark("passes", "good"),
+		NotReady: starting ? mark("not yet", "warn") : mark("fails", "bad")}[result];
 const TONES = {Ready: "good", Unconfirmed: "warn", Pending: "warn", Down: "bad"};
-export const verdict = ({verdict: word}) => mark(word, TONES[word]);
+export const verdict = ({verdict: word, starting}) => starting ? mark("Starting", "warn") : mark(word, TONES[word]);
 const unpublished = ({unreachable_ports: ports}) => ports?.length ?
 	`it does not listen at the published address, so discovery omits: ${ports.join(", ")}` : undefined;
 export const why = row => row.verdict === "Idle" ? row.detail : row.cause || unpublished(row);

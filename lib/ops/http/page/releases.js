@@ -6,8 +6,8 @@ import {nextRun} from "./lists.js";
 const ROWS = 20; // of each kind
 const NODES = 4;
 const CHANGES = 6;
-const TONES = {Ready: "good", Succeeded: "good", Pending: "warn", Degraded: "warn", Unconfirmed: "warn",
-	Down: "bad", Failed: "bad", TimedOut: "bad", Lost: "bad"};
+const TONES = {Ready: "good", Succeeded: "good", Pending: "warn", Starting: "warn", Degraded: "warn",
+	Unconfirmed: "warn", Down: "bad", Failed: "bad", TimedOut: "bad", Lost: "bad"};
 
 /** Returns the last answer, without waiting for it. It may be missing, or an error. */
 export const releases = view => view.aside("releases", {}, {pauseMs: 1000}).value;
@@ -22,7 +22,7 @@ export function releaseOf(all, name, version) {
 	return release ? `${numberOf(release)} ${release.label}`.trim() : "";
 }
 
-const stateOf = ({verdict}) => verdict === "Idle" ? "Stopped" : verdict;
+const stateOf = ({verdict, starting}) => starting ? "Starting" : verdict === "Idle" ? "Stopped" : verdict;
 
 const instance = (row, node) => ({state: stateOf(row), nodes: [node],
 	ready: `${Number(row.verdict === "Ready")}/${Number(row.wanted === "Running")}`,
@@ -32,7 +32,8 @@ const instance = (row, node) => ({state: stateOf(row), nodes: [node],
 const KINDS = {
 	services: ["service", row => instance(row, row.node)],
 	deployments: ["deployment", row => ({nodes: row.nodes, ready: `${row.ready}/${row.wanted}`,
-		state: row.verdict === "Ready" && row.cause && row.rollout !== "Stopped" ? "Degraded" : stateOf(row),
+		state: row.verdict === "Ready" && row.cause && row.rollout !== "Stopped" && !row.starting
+			? "Degraded" : stateOf(row),
 		note: [row.verdict !== "Idle" && row.cause, !/^(Complete|Stopped)$/.test(row.rollout) &&
 			[`rollout ${row.rollout}`, row.failure].filter(Boolean).join(": ")].filter(Boolean).join("; ")})],
 	jobs: ["job", row => ({state: row.state ?? "Idle", nodes: [row.node],

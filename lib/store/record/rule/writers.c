@@ -23,7 +23,7 @@ static const char *const *const fields_of[] = {
 		"restarted", "started_with", "inputs_digest", "inputs_changed", "failed_at",
 		"killed", "job_state", "job_exit", "fence_agreed", "fence_epoch", "restart_digest",
 		"restart_pid", "assigned_ports", "reload_failed", "reload_error", "started_program",
-		"awaits_program", "started_definition", "awaits_job", "clearances"),
+		"awaits_program", "started_definition", "awaits_job", "clearances", "starting"),
 	[BLX__WRITER_DERIVED] = FIELDS("state", "timestamp", "outcomes", "reason", "detail"),
 };
 

@@ -207,14 +207,25 @@ void blx__service_end_requests(struct blx__service *service, bool has_proof)
 	POST(!blx__service_has_outcome_due(service, has_proof));
 }
 
-void blx__service_fail_start(struct blx__service *service, int reason, const char *cause)
+static void requests_fail_start(
+	struct blx__requests *requests, const char *node, int reason, const char *cause)
 {
 	struct blx__outcome outcome;
 
-	if (blx__requests_open(&service->requests, BLX_SERVICE_RUNNING) != 0) {
-		outcome_fail(&outcome, service->owner, reason, cause);
-		requests_settle(&service->requests, &outcome);
+	if (blx__requests_open(requests, BLX_SERVICE_RUNNING) != 0) {
+		outcome_fail(&outcome, node, reason, cause);
+		requests_settle(requests, &outcome);
 	}
+}
+
+void blx__service_fail_start(struct blx__service *service, int reason, const char *cause)
+{
+	requests_fail_start(&service->requests, service->owner, reason, cause);
+}
+
+void blx__vm_fail_start(struct blx__vm *vm, int reason, const char *cause)
+{
+	requests_fail_start(&vm->requests, vm->host_node, reason, cause);
 }
 
 bool blx__service_has_outcome_due(const struct blx__service *service, bool has_proof)

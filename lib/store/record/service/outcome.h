@@ -51,6 +51,7 @@ void blx__vm_end_requests(struct blx__vm *vm, bool has_proof);
 
 /* Fails the open start or restart, although the service may run on. */
 void blx__service_fail_start(struct blx__service *service, int reason, const char *cause);
+void blx__vm_fail_start(struct blx__vm *vm, int reason, const char *cause);
 
 /* Returns whether blx__service_end_requests() would add an outcome. */
 bool blx__service_has_outcome_due(const struct blx__service *service, bool has_proof);

@@ -58,7 +58,13 @@ static enum blx__dependency state_of(
 	if (service->wanted != BLX_SERVICE_RUNNING) {
 		return BLX__DEPENDENCY_STOPPED;
 	}
-	return is_serving(tree, service) ? BLX__DEPENDENCY_READY : BLX__DEPENDENCY_NOT_READY;
+	if (is_serving(tree, service)) {
+		return BLX__DEPENDENCY_READY;
+	}
+	return blx__service_verdict(service, NULL, BLX_VERDICT_ALLOW_START, NULL) ==
+			       BLX_VERDICT_PENDING
+		       ? BLX__DEPENDENCY_STARTING
+		       : BLX__DEPENDENCY_NOT_READY;
 }
 
 /* Neither a run by the calendar nor its failure may keep a service from failing over. */
@@ -79,8 +85,10 @@ static enum blx__dependency state_of_job(
 	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
 	const struct blx__run *run;
 
-	if (job->runs_count == 0 ||
-		!decode(BLX_RECORD_SERVICE, blx__tree_child(tree, SERVICES_DIR, name), service)) {
+	if (job->runs_count == 0) {
+		return BLX__DEPENDENCY_JOB_IDLE;
+	}
+	if (!decode(BLX_RECORD_SERVICE, blx__tree_child(tree, SERVICES_DIR, name), service)) {
 		return BLX__DEPENDENCY_JOB_PENDING;
 	}
 	blx__free(service->extra);
@@ -141,14 +149,16 @@ void blx__dependency_explain(const char *name, enum blx__dependency state, char 
 		[BLX__DEPENDENCY_STOPPED] = "is stopped",
 		[BLX__DEPENDENCY_JOB_FAILED] = "is a job whose last run has not succeeded",
 		[BLX__DEPENDENCY_JOB_PENDING] = "is a job that has yet to succeed",
+		[BLX__DEPENDENCY_JOB_IDLE] = "is a job that has never run",
 		[BLX__DEPENDENCY_JOB_OUTDATED] = "is a job whose present definition has not run",
 		[BLX__DEPENDENCY_CALENDAR_FAILED] = "is a job whose last run has not succeeded",
 		[BLX__DEPENDENCY_CALENDAR_PENDING] = "is a job that has yet to succeed",
-		[BLX__DEPENDENCY_NOT_READY] = "is not ready"};
+		[BLX__DEPENDENCY_NOT_READY] = "is not ready",
+		[BLX__DEPENDENCY_STARTING] = "is not ready"};
 
 	PRE(!blx__dependency_is_met(state));
 
-	if (state == BLX__DEPENDENCY_JOB_FAILED || state == BLX__DEPENDENCY_JOB_OUTDATED) {
+	if (blx__dependency_is_hopeless(state) || state == BLX__DEPENDENCY_JOB_IDLE) {
 		(void)snprintf(text, size,
 			"waits for %.63s, which %s; use \"blixard job run %.63s\"", name,
 			texts[state], name);

@@ -18,12 +18,14 @@
 enum blx__dependency {
 	BLX__DEPENDENCY_ABSENT,
 	BLX__DEPENDENCY_STOPPED,
-	BLX__DEPENDENCY_JOB_FAILED,   /* of a job without a calendar, like the next two */
+	BLX__DEPENDENCY_JOB_FAILED,   /* of a job without a calendar, like the next three */
 	BLX__DEPENDENCY_JOB_OUTDATED, /* only other definitions of it have run */
+	BLX__DEPENDENCY_JOB_IDLE,     /* it has never run, and no run is queued */
 	BLX__DEPENDENCY_JOB_PENDING,
 	BLX__DEPENDENCY_CALENDAR_FAILED, /* of a job with a calendar, like the next */
 	BLX__DEPENDENCY_CALENDAR_PENDING,
 	BLX__DEPENDENCY_NOT_READY, /* also if memory is lacking */
+	BLX__DEPENDENCY_STARTING,  /* not ready, but no fault is known */
 	BLX__DEPENDENCY_READY,
 	BLX__DEPENDENCY_JOB_SUCCEEDED /* of a job without a calendar */
 };
@@ -37,6 +39,19 @@ static inline bool blx__dependency_is_met(enum blx__dependency state)
 static inline bool blx__dependency_is_barring(enum blx__dependency state)
 {
 	return state >= BLX__DEPENDENCY_JOB_FAILED && state <= BLX__DEPENDENCY_JOB_PENDING;
+}
+
+/* Returns whether it is such a job, whose last run has ended without letting the definition start.
+ */
+static inline bool blx__dependency_is_hopeless(enum blx__dependency state)
+{
+	return state == BLX__DEPENDENCY_JOB_FAILED || state == BLX__DEPENDENCY_JOB_OUTDATED;
+}
+
+/* Returns whether a wait for it is part of a normal start. */
+static inline bool blx__dependency_is_coming(enum blx__dependency state)
+{
+	return state == BLX__DEPENDENCY_JOB_PENDING || state == BLX__DEPENDENCY_STARTING;
 }
 
 /* Returns the state of the service with that name, or the best among the copies of that deployment.

@@ -143,6 +143,15 @@ static enum blx__verdict_cause cause_of_unready(const struct blx__service *servi
 							   : BLX__BECAUSE_STARTING;
 }
 
+/* A start that follows a failure on the same host is no normal one. */
+static bool is_starting(const struct blx__service *service, enum blx__verdict_cause cause)
+{
+	return service->starting && service->failures <= service->failures_before &&
+	       ((cause == BLX__BECAUSE_NOT_READY && service->reason == BLX_REASON_CHECK_FAILED) ||
+		       (cause == BLX__BECAUSE_BLOCKED &&
+			       service->reason == BLX_REASON_DEPENDENCY_PENDING));
+}
+
 const char *blx__service_host(const struct blx__service *service)
 {
 	return is_leaving(service) ? service->seen_node : service->owner;
@@ -171,6 +180,7 @@ struct blx__service_facts blx__service_facts_of(const struct blx__service *servi
 			cause_of_unready(service, is_current ? service->reason : BLX_REASON_NONE);
 		facts.has_detail = facts.has_detail && (facts.cause != BLX__BECAUSE_FETCHING ||
 							       service->owner[0] == '\0');
+		facts.is_starting = is_starting(service, facts.cause);
 	} else if (says_silent(service->reason)) {
 		facts.cause = BLX__BECAUSE_AWAITS_HOST;
 		facts.needs_lease = facts.needs_lease && service->reason != BLX_REASON_NODE_SILENT;
@@ -328,6 +338,15 @@ enum blx__verdict_cause blx__verdict_decide(
 		       : cause;
 }
 
+int blx__verdict_for(
+	enum blx__verdict_cause cause, struct blx__service_facts service, uint32_t flags)
+{
+	return (flags & BLX_VERDICT_ALLOW_START) != 0 && service.is_starting &&
+			       cause == service.cause
+		       ? BLX_VERDICT_PENDING
+		       : blx__verdict_of(cause);
+}
+
 int blx__verdict_of(enum blx__verdict_cause cause)
 {
 	PRE(cause < BLX__VERDICT_CAUSES);
@@ -463,5 +482,5 @@ int blx__service_verdict(const struct blx__service *service, const struct blx__h
 	if (ret_cause != NULL) {
 		blx__verdict_explain(cause, facts, &words, ret_cause);
 	}
-	return blx__verdict_of(cause);
+	return blx__verdict_for(cause, facts, flags);
 }

@@ -52,6 +52,7 @@ enum blx__verdict_cause {
 struct blx__service_facts {
 	uint8_t cause;   /* enum blx__verdict_cause, by its own record */
 	bool has_detail; /* the record's detail is about that cause, and not about an earlier one */
+	bool is_starting; /* that cause is part of a start that is within its time */
 	bool is_wanted;
 	bool has_host;       /* a node has it, or has yet to report its stop */
 	bool needs_lease;    /* its host stops it when the host lease expires */
@@ -89,6 +90,10 @@ const char *blx__service_host(const struct blx__service *service);
 /* The decision. flags: enum blx_verdict_flags. */
 enum blx__verdict_cause blx__verdict_decide(
 	struct blx__service_facts service, struct blx__node_facts node, uint32_t flags);
+
+/* Returns the enum blx_verdict of that decision, with regard to BLX_VERDICT_ALLOW_START. */
+int blx__verdict_for(
+	enum blx__verdict_cause cause, struct blx__service_facts service, uint32_t flags);
 
 /* Returns the enum blx_verdict of a cause, and its name, such as "Ready". */
 int blx__verdict_of(enum blx__verdict_cause cause);

@@ -336,6 +336,7 @@ struct blx__service {
 	int seen;                      /* Unknown: no report yet */
 	int64_t seen_at;
 	int readiness; /* enum blx_readiness; valid while seen is Running */
+	int starting;  /* 1: the host's reason is part of a start that is within its time */
 	/* Likewise: the user that runs the unit, and its id. Empty and 0: not known. */
 	char seen_user[BLX__RUN_USER_SIZE];
 	int64_t seen_uid;

@@ -365,6 +365,7 @@ static const struct blx__field service_fields[] = {
 	{TIME(SERVICE, seen_at), HARMLESS},
 	{ENUM(SERVICE, readiness, readinesses), ADDED(BLX__FORMAT_CHECKS), HARMLESS,
 		.first_added = BLX_READINESS_NOT_READY + 1},
+	{BOOL(SERVICE, starting), ADDED(BLX__FORMAT_STARTING), HARMLESS},
 	{TEXT(SERVICE, seen_user), ADDED(BLX__FORMAT_USERS), HARMLESS},
 	{INTEGER(SERVICE, seen_uid, 0, UINT32_MAX), ADDED(BLX__FORMAT_USERS), HARMLESS},
 	{BOOL(SERVICE, loopback_only), ADDED_ORDER(BLX__FORMAT_PROBES), HARMLESS},

@@ -126,6 +126,7 @@ void blx__agent_wish_of(const struct blx__service *service, struct blx__host_id 
 		.has_after = service->after_count > 0,
 		.has_companions = has_companions(service),
 		.said_awaits_program = service->awaits_program != 0,
+		.said_starting = service->starting != 0,
 		.said_awaits_job = service->awaits_job != 0,
 		.readiness = service->readiness};
 	blx__agent_wish_decode_said(ret_wish, said.reason, said.detail);

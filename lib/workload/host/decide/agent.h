@@ -85,6 +85,7 @@ struct blx__agent_wish {
 	int64_t check_digest; /* service/health_check.h; 0: no probes */
 	int readiness;        /* as the record says */
 	bool said_unready;    /* and it says why */
+	bool said_starting;   /* and that this is part of a start */
 	bool said_paused;
 	struct blx__reach reach;
 	uint32_t ports_digest; /* service/ports.h */
@@ -237,6 +238,7 @@ struct blx__agent_view {
 	bool awaits_dependency; /* a service in its "after" is not ready */
 	const char *dependency; /* the first such service; NULL: the names could not be read */
 	enum blx__dependency dependency_state;
+	bool is_dependency_coming; /* the record may call that wait part of a start */
 	bool lacks_numbers; /* it has "auto" ports, and their numbers are not checked just now */
 
 	/* Its next stop. */
@@ -260,6 +262,7 @@ struct blx__agent_view {
 	enum blx__check_verdict health;
 	int readiness;       /* enum blx_readiness, by its check or its driver */
 	const char *unready; /* why it is NotReady; NULL or empty: not known in this run */
+	bool is_in_grace;    /* the record may call that part of a start (readiness.h) */
 	const char *paused;  /* the detail for a guest that is paused; NULL: it is not */
 	struct blx__reach reach;
 };
@@ -288,6 +291,7 @@ struct blx__agent_step {
 	bool is_readiness; /* report the next field, the reason and detail, and nothing else */
 	int readiness;     /* enum blx_readiness; also reported with seen */
 	struct blx__reach reach; /* reported with the readiness */
+	bool is_starting;        /* the reason is part of a start that is within its time */
 	int reason;              /* enum blx_reason; detail says the same for people */
 	char detail[BLX__DETAIL_MAX];
 };

@@ -41,6 +41,9 @@ void blx__agent_report(
 		service->loopback_only = step->reach.loopback_only;
 		blx__service_set_unreachable(service, step->reach.unreachable_ports);
 	}
+	if (!step->is_calm) {
+		service->starting = step->is_starting;
+	}
 	if (step->is_note || step->is_readiness) {
 		blx__explanation_set_host(service, step->reason, step->detail);
 		return;

@@ -73,6 +73,7 @@ static void note_dependency(const struct blx__poll *poll, struct blx__agent_step
 		return;
 	}
 	step->reason = BLX_REASON_DEPENDENCY_PENDING;
+	step->is_starting = poll->view->is_dependency_coming;
 	blx__dependency_explain(poll->view->dependency, poll->view->dependency_state, step->detail,
 		sizeof step->detail);
 	/* A drain takes a service that is down at once, and would wait for one that is Starting. */
@@ -80,6 +81,7 @@ static void note_dependency(const struct blx__poll *poll, struct blx__agent_step
 		step->seen = BLX_SERVICE_STOPPED;
 	} else {
 		step->is_note = !wish->said_awaits_dependency ||
+				step->is_starting != wish->said_starting ||
 				!blx__agent_is_same_detail(step->detail, wish->detail);
 	}
 }
@@ -135,11 +137,12 @@ static bool is_new_cause(const struct blx__poll *poll, const char *cause)
 
 /* Adds the readiness to a report of Running, or reports a change of it or of its cause. */
 static void note_readiness(const struct blx__poll *poll, int readiness, const char *unready,
-	struct blx__agent_step *step)
+	bool is_in_grace, struct blx__agent_step *step)
 {
 	const struct blx__agent_wish *wish = poll->wish;
 	const char *paused = poll->view->paused;
 	bool is_unready = paused == NULL && readiness == BLX_READINESS_NOT_READY;
+	bool is_starting = is_unready && is_in_grace;
 	const char *cause = is_unready ? unready : paused;
 
 	readiness = paused != NULL ? BLX_READINESS_NOT_READY : readiness;
@@ -147,6 +150,7 @@ static void note_readiness(const struct blx__poll *poll, int readiness, const ch
 		step->is_readiness =
 			wish->seen == BLX_SERVICE_RUNNING && !step->is_note && !step->is_calm &&
 			(readiness != wish->readiness || is_unready != wish->said_unready ||
+				(is_unready && is_starting != wish->said_starting) ||
 				(paused != NULL) != wish->said_paused ||
 				is_new_cause(poll, cause) ||
 				!blx__reach_is_same(poll->view->reach, wish->reach));
@@ -159,6 +163,7 @@ static void note_readiness(const struct blx__poll *poll, int readiness, const ch
 	}
 	step->reach = poll->view->reach;
 	step->readiness = readiness;
+	step->is_starting = is_starting;
 	step->reason = paused != NULL ? BLX_REASON_GUEST_PAUSED
 		       : is_unready   ? BLX_REASON_CHECK_FAILED
 				      : BLX_REASON_NONE;
@@ -186,7 +191,7 @@ static void note_interruption(const struct blx__poll *poll, struct blx__agent_st
 		status->active == BLX_UNIT_DEACTIVATING ? "stopping" : "not active",
 		has_cause ? ": " : "", has_cause ? status->cause : "");
 	blx__text_cut_whole(text);
-	note_readiness(poll, BLX_READINESS_NOT_READY, text, step);
+	note_readiness(poll, BLX_READINESS_NOT_READY, text, false, step);
 }
 
 /* An evicted host loses its lease, but still writes. If the eviction ends before the failover, a
@@ -244,7 +249,8 @@ void blx__poll_add_notes(const struct blx__poll *poll, struct blx__agent_step *e
 	if (runs ? is_interrupted(poll) : is_stopped_by_eviction(poll)) {
 		note_interruption(poll, effects);
 	} else if (runs) {
-		note_readiness(poll, poll->view->readiness, poll->view->unready, effects);
+		note_readiness(poll, poll->view->readiness, poll->view->unready,
+			poll->view->is_in_grace, effects);
 	}
 	note_dependencies_ready(poll, effects);
 }

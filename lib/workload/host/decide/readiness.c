@@ -20,6 +20,7 @@ void blx__readiness_begin(struct blx__readiness *run, int state, uint64_t now_ns
 {
 	*run = (struct blx__readiness){.state = state,
 		.was_ready = state == BLX_READINESS_READY,
+		.is_inherited = state == BLX_READINESS_NOT_READY,
 		.began_ns = now_ns,
 		.due_ns = now_ns};
 }
@@ -80,11 +81,15 @@ void blx__readiness_note(struct blx__readiness *run, const struct blx__check *ch
 {
 	PRE(check->every > 0 && check->rise > 0 && check->fall > 0);
 
+	run->is_in_grace = outcome != BLX__PROBE_IMPOSSIBLE &&
+			   (outcome != BLX__PROBE_LOST || run->is_in_grace) && !run->was_ready &&
+			   !run->is_inherited && now_ns - run->began_ns < ns_of(check->grace);
 	if (outcome == BLX__PROBE_PASSED) {
 		note_pass(run, check);
 	} else if (outcome == BLX__PROBE_FAILED) {
 		note_failure(run, check, now_ns);
-		(void)snprintf(run->cause, sizeof run->cause, "its check fails: %s", text);
+		(void)snprintf(run->cause, sizeof run->cause, "its check %s: %s",
+			run->is_in_grace ? "has not passed yet" : "fails", text);
 	} else if (outcome == BLX__PROBE_IMPOSSIBLE) {
 		become_unready(run, now_ns);
 		run->passes = 0;

@@ -33,8 +33,12 @@ enum blx__probe_outcome {
 struct blx__readiness {
 	int state; /* enum blx_readiness */
 	bool was_ready;
+	bool is_inherited; /* it was NotReady before began_ns, and may have been Ready before that
+			    */
 	bool is_dead;
-	int64_t passes; /* in a row, like the next */
+	bool is_in_grace; /* its probes fail, but it has never been Ready and "grace" has not passed
+			   */
+	int64_t passes;   /* in a row, like the next */
 	int64_t failures;
 	uint64_t began_ns;
 	uint64_t fell_ns;  /* when it was last Ready */

@@ -505,6 +505,9 @@ static void observe_check(
 			view->health = BLX__CHECK_PENDING;
 		}
 		view->unready = check->run.cause;
+		view->is_in_grace =
+			check->run.is_in_grace &&
+			blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_STARTING;
 	}
 	view->readiness = check->run.state;
 	if (check->digest == 0) { /* without a check, the report of Running says that it is ready */
@@ -538,6 +541,7 @@ static void observe_driver(const struct blx__agent_entry *entry, struct blx__age
 		   !blx__check_has_given_up(view->health)) {
 		view->readiness = BLX_READINESS_NOT_READY;
 		view->unready = entry->status.text;
+		view->is_in_grace = false;
 	}
 }
 

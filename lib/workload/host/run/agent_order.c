@@ -8,7 +8,9 @@
 #include "workload/host/run/agent_impl.h"
 
 #include "core/base/crc32c.h"
+#include "core/base/format.h"
 #include "core/base/mem.h"
+#include "store/record/cluster/settings.h"
 #include "workload/host/decide/start_order.h"
 #include "store/kv/path.h"
 #include "store/record/deployment/copy.h"
@@ -181,8 +183,7 @@ static bool is_in_doubt(const struct blx__agent_entry *entry, const struct blx__
 	size_t index, enum blx__dependency state)
 {
 	return entry->agent->shards.is_sharded && !entry->after->confirmations.has[index] &&
-	       (state == BLX__DEPENDENCY_JOB_SUCCEEDED || state == BLX__DEPENDENCY_JOB_FAILED ||
-		       state == BLX__DEPENDENCY_JOB_OUTDATED) &&
+	       (state == BLX__DEPENDENCY_JOB_SUCCEEDED || blx__dependency_is_hopeless(state)) &&
 	       blx__clearances_are_allowed(tree);
 }
 
@@ -256,7 +257,7 @@ static void follow_job(struct blx__agent_entry *entry, const struct blx__tree *t
 	}
 }
 
-/* The restart of a guest is that of its driver, so only the start of a VM waits. */
+/* A VM has no former definition, so nothing holds back its migration. */
 void blx__agent_order_observe_jobs(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view)
 {
@@ -266,22 +267,19 @@ void blx__agent_order_observe_jobs(
 		entry->after->bar = NULL;
 	}
 	if (!wish->has_after || !blx__agent_wish_is_to_run(wish) || wish->copy_digest != 0 ||
-		wish->job_state != BLX__JOB_NONE || !blx__clearances_are_allowed(tree)) {
+		wish->job_state != BLX__JOB_NONE || (wish->vm && wish->migrating) ||
+		!blx__clearances_are_allowed(tree)) {
 		return;
 	}
 	if (!read_names(entry, tree)) {
-		view->is_barred = !wish->vm && !has_run(entry);
+		view->is_barred = !has_run(entry);
 		return;
 	}
 	for (size_t i = 0; i < entry->after->count; i++) {
 		follow_job(entry, tree, i);
 	}
-	if (wish->vm) {
-		entry->after->bar = NULL;
-	}
 	view->is_barred = entry->after->bar != NULL;
-	view->is_hopeless =
-		view->is_barred && entry->after->bar_state != BLX__DEPENDENCY_JOB_PENDING;
+	view->is_hopeless = view->is_barred && blx__dependency_is_hopeless(entry->after->bar_state);
 }
 
 static bool has_bar(const struct blx__agent_entry *entry)
@@ -373,6 +371,9 @@ void blx__agent_order_observe(
 		view->dependency = entry->after->names[i];
 		view->dependency_state = is_doubted ? BLX__DEPENDENCY_JOB_PENDING : state;
 		view->awaits_dependency = !passes(entry, tree, view);
+		view->is_dependency_coming =
+			blx__dependency_is_coming(view->dependency_state) &&
+			blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_STARTING;
 		if (view->awaits_dependency && is_doubted) {
 			ask_for_confirmation(entry, tree, i);
 		}

@@ -95,6 +95,7 @@ void blx__service_give(struct blx__service *service, const char *node, uint64_t 
 	blx__service_drop_copy(service);
 	service->seen = BLX_SERVICE_UNKNOWN;
 	service->readiness = BLX_READINESS_UNKNOWN;
+	service->starting = 0;
 	service->loopback_only = 0;
 	blx__service_set_unreachable(service, 0);
 	service->epoch = blx__service_next_epoch(service, revision);

@@ -61,6 +61,15 @@ static const struct {
 	{"{" RUNS ",'readiness':'NotReady'}", "{}", 0, BLX_VERDICT_DOWN,
 		"n1 reports that it is not ready"},
 	{"{" FAILED "}", "{}", 0, BLX_VERDICT_DOWN, "crashed"},
+	{"{" RUNS "," SICK ",'starting':true}", "{}", 0, BLX_VERDICT_DOWN, "got 503"},
+	{"{" RUNS "," SICK ",'starting':true}", "{}", BLX_VERDICT_ALLOW_START, BLX_VERDICT_PENDING,
+		"got 503"},
+	{"{" RUNS "," SICK ",'starting':true,'failures':1}", "{}", BLX_VERDICT_ALLOW_START,
+		BLX_VERDICT_DOWN, "got 503"},
+	{"{" FAILED ",'starting':true}", "{}", BLX_VERDICT_ALLOW_START, BLX_VERDICT_DOWN,
+		"crashed"},
+	{"{" RUNS "," SICK ",'starting':true}", "{" LOST "}", BLX_VERDICT_ALLOW_START,
+		BLX_VERDICT_DOWN, "its node n1 is Failed: the leader does not hear it"},
 	{"{" RUNS ",'withdrawn':true}", "{}", 0, BLX_VERDICT_PENDING, "it is about to be stopped"},
 
 	{"{" WANTED ",'state':'Stopped','node':'n1','owner':'n1','seen_node':'n1','seen':'Stopped',"
@@ -188,7 +197,7 @@ Test(verdict, the_public_call_refuses_other_records_and_unknown_flags)
 	cr_assert_eq(blx_service_verdict(service, NULL, 0, &verdict, NULL, NULL), 0);
 	cr_assert_eq(blx_service_verdict(node, NULL, 0, &verdict, NULL, NULL), BLX_EINVAL);
 	cr_assert_eq(blx_service_verdict(service, service, 0, &verdict, NULL, NULL), BLX_EINVAL);
-	cr_assert_eq(blx_service_verdict(service, node, 4, &verdict, NULL, NULL), BLX_EINVAL);
+	cr_assert_eq(blx_service_verdict(service, node, 8, &verdict, NULL, NULL), BLX_EINVAL);
 	cr_assert_eq(blx_service_verdict(service, node, 0, NULL, NULL, NULL), BLX_EINVAL);
 	blx_record_free(service);
 	blx_record_free(node);

@@ -69,7 +69,7 @@ enum blx__job_bar blx__rollout_bar_of(const struct blx__copies *copies)
 		enum blx__dependency state = certain(copies, state_of_job(copies, name));
 
 		if (blx__dependency_is_barring(state) && !passes(copies, name, state)) {
-			if (state != BLX__DEPENDENCY_JOB_PENDING) {
+			if (blx__dependency_is_hopeless(state)) {
 				return BLX__JOB_BAR_STANDING;
 			}
 			bar = BLX__JOB_BAR_PENDING;

@@ -35,6 +35,7 @@
 #include "store/record/vm/vm.h"
 #include "store/record/vm/vm_storage.h"
 #include "store/record/service/outcome.h"
+#include "store/record/service/start_order.h"
 #include "store/record/service/explanation.h"
 
 #include <stdio.h>
@@ -163,6 +164,23 @@ static bool has_come_up(const struct blx__vm *vm, const struct blx__service *ser
 			       vm->restarted == service->restarted));
 }
 
+/* A host ends a restart that a job holds back only by refusing it. */
+static void fail_restart(struct step *step)
+{
+	const struct blx__service *service = &step->service;
+	char text[BLX__DETAIL_MAX] = "a job in \"after\" holds its definition back";
+
+	for (size_t i = 0; i < service->after_count; i++) {
+		enum blx__dependency state =
+			blx__dependency_state(step->hand.scene->tree, service->after[i]);
+
+		if (blx__dependency_is_hopeless(state)) {
+			blx__dependency_explain(service->after[i], state, text, sizeof text);
+		}
+	}
+	blx__vm_fail_start(&step->vm, BLX_REASON_START_FAILED, text);
+}
+
 static void run(struct step *step)
 {
 	const struct blx__service *service = &step->service;
@@ -189,6 +207,9 @@ static void run(struct step *step)
 						       : BLX_VM_STARTING,
 		service->node);
 	explain(vm, service->reason, service->detail);
+	if (service->awaits_job && service->restarted > vm->restarted) {
+		fail_restart(step);
+	}
 	vm->restarted = service->restarted;
 }
 
