@@ -23,6 +23,7 @@ THREADS_OF_HANDLE = {
 THREADS = {
     **dict.fromkeys(("blx_allocator_set", "blx_log_set", "blx_log_fields_set"), "setup"),
     **dict.fromkeys(("blx_node_fd", "blx_node_timeout_ms", "blx_node_process"), "loop"),
+    **dict.fromkeys(("blx_client_fd", "blx_client_timeout_ms", "blx_client_process"), "loop"),
     **dict.fromkeys(("blx_blackbox_start", "blx_blackbox_stop"), "one"),
     **dict.fromkeys(("blx_daemon_log_start", "blx_daemon_run"), "setup"),
     "blx_value_free": "any",  # it drops one reference
@@ -36,9 +37,9 @@ ENDED_BY = {"blx_incoming": ["blx_incoming_answer", "blx_incoming_refuse"]}
 INT_RESULTS = {
     **dict.fromkeys(("blx_allocator_set", "blx_place_model_remove_node"), "code"),
     **dict.fromkeys(("blx_node_fd", "blx_node_process", "blx_watch_fd"), "value_or_code"),
-    **dict.fromkeys(("blx_lease_fd", "blx_lock_fd"), "value_or_code"),
+    **dict.fromkeys(("blx_client_fd", "blx_client_process", "blx_lease_fd", "blx_lock_fd"), "value_or_code"),
     **dict.fromkeys("""
-        blx_err_is_temporary blx_list_more blx_node_timeout_ms blx_record_kind_at
+        blx_client_timeout_ms blx_err_is_temporary blx_list_more blx_node_timeout_ms blx_record_kind_at
         blx_record_kind_of blx_sql_next blx_sql_type blx_sim_continues blx_txn_result_succeeded
     """.split(), "value"),
 }

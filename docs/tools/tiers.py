@@ -55,7 +55,8 @@ TABLE = (
 
     Row("node_create node_start node_ready_wait node_client node_state_get node_failure node_fd "
         "node_timeout_ms node_process node_stop node_stop_begin node_leave node_free", Tier.EVERYDAY),
-    Row("client_open client_free token_create* member_remove member_change_async op_* async free "
+    Row("client_open client_fd client_timeout_ms client_process client_free "
+        "token_create* member_remove member_change_async op_* async free "
         "log_set version strerror err_*", Tier.EVERYDAY),
     Row("get get_consistent get_async value_ref value_free value_data value_len value_revision "
         "list_children* list_count list_at list_more list_free put* cas_revision* delete delete_async",

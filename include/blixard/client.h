@@ -14,8 +14,8 @@
  * A blx_client may be used by any number of threads at once.
  *
  * Blocking calls wait in the calling thread. They fail with BLX_EINVAL in a callback of the same
- * handle, and on the thread of the host's loop if the handle's member runs there. In a callback of
- * another handle, they block that handle's loop. Local reads are allowed everywhere.
+ * handle, and on the thread of the host's loop if the handle or its member runs there. In a
+ * callback of another handle, they block that handle's loop. Local reads are allowed everywhere.
  *
  * Asynchronous calls return at once. Their callback fires exactly once, on the library's
  * loop thread, and never inside the call. It also fires when the handle is closed, with
@@ -50,6 +50,21 @@ typedef struct blx_client blx_client;
 #define BLX_WRITES_DEFAULT 1024
 #define BLX_WRITES_MAX     16384 /* the largest writes_max */
 
+enum blx_client_flags {
+	/*
+	 * Run in the host's loop: see blx_client_process(). Implies BLX_CLIENT_NO_WAIT. The handle
+	 * starts a thread only to resolve a host name, and for a function of blx_async(). on_lost
+	 * and stop_fd of blx_lease_opts fail with BLX_EINVAL; use on_change.
+	 */
+	BLX_CLIENT_HOST_LOOP = 1,
+	/*
+	 * Let blx_client_open() return at once, also if no member listens. The handle connects
+	 * when one does, as after a lost connection. Each call waits for that until its own
+	 * timeout, and then fails with the reason, such as BLX_ECONNECT or BLX_EPERM.
+	 */
+	BLX_CLIENT_NO_WAIT = 2
+};
+
 /* Options of blx_client_open(). Zero means the default. */
 typedef struct blx_client_opts {
 	size_t size;
@@ -81,13 +96,15 @@ typedef struct blx_client_opts {
 	 * Watches end with BLX_EVENT_COMPACTED. Held leases and locks are lost. A linearizable
 	 * read first asks whether its cluster is the primary, and waits for one. NULL: none. */
 	const char *other_credentials;
+	uint32_t flags; /* enum blx_client_flags; must be 0 with other_credentials */
 } blx_client_opts;
 
 #define BLX_CLIENT_OPTS_INIT                                                                       \
 	{                                                                                          \
-		sizeof(blx_client_opts), 0, 0, NULL, NULL, 0, NULL, NULL                           \
+		sizeof(blx_client_opts), 0, 0, NULL, NULL, 0, NULL, NULL, 0                        \
 	}
 BLX_API void blx_client_opts_init(blx_client_opts *opts);
+#define blx_client_opts_init(opts) BLX_GROWN_INIT(blx_client_opts, BLX_CLIENT_OPTS_INIT, opts)
 
 /*
  * Connects to a member. opts may be NULL. All arguments are borrowed until return. address is one
@@ -117,8 +134,26 @@ BLX_API int blx_client_open(const char *address, const blx_client_opts *opts,
 
 /* Closes and frees the handle. Pending calls end with BLX_ECANCELED before this returns.
  * NULL is allowed. Must not be called from a callback, nor for the handle of
- * blx_node_client(), which its node frees. */
+ * blx_node_client(), which its node frees. With BLX_CLIENT_HOST_LOOP, first remove the descriptor
+ * from your loop; the last callbacks run inside this call. */
 BLX_API void blx_client_free(blx_client *client);
+
+/*
+ * Runs a handle with BLX_CLIENT_HOST_LOOP: poll blx_client_fd() for reading for at most
+ * blx_client_timeout_ms(), then call blx_client_process(), which never waits for a member. All
+ * callbacks of the handle run inside it. The thread that opened the handle counts as the loop's
+ * thread until another thread calls blx_client_process().
+ *
+ * The descriptor stays the same until blx_client_free(), whatever happens to the connection. Watch
+ * it level-triggered, and do not read or close it. Each call on the handle makes it readable, so it
+ * is enough to ask for the timeout after the opening and after each blx_client_process().
+ *
+ * blx_client_process() returns 0. It and blx_client_fd() return BLX_EINVAL for a handle without the
+ * flag, and BLX_EFORK. blx_client_process() also returns BLX_EINVAL in a callback.
+ */
+BLX_API int blx_client_fd(blx_client *client);         /* Returns the descriptor; negative: none. */
+BLX_API int blx_client_timeout_ms(blx_client *client); /* Returns the timeout; -1: none. */
+BLX_API int blx_client_process(blx_client *client);
 
 /* Returns the highest revision that was written through this handle. 0: none. A read
  * through another handle sees these writes if its min_revision is at least this. */

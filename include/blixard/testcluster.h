@@ -68,7 +68,7 @@ BLX_API void blx_testcluster_free(blx_testcluster *cluster);
 /*
  * Opens a handle of an administrator, like blx_client_open() with the socket of that member. With
  * BLX_TESTCLUSTER_ALL it has the sockets of all members, and moves on when it loses a connection.
- * opts may be NULL, and must have neither credentials nor a zone. Free the handle with
+ * opts may be NULL, and must have no credentials, zone or flags. Free the handle with
  * blx_client_free(), or leave it to blx_testcluster_free(). BLX_ECONNECT: the member does not run.
  * BLX_ETIMEOUT: it does not answer. BLX_ENOMEM.
  */

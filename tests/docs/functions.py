@@ -43,7 +43,7 @@ FIRST_ADDED = {"blx_apply_opts": "flags", "blx_unit_status": "exit_status",
                "blx_lease_opts": "flags", "blx_node_opts": "watermark_path",
                "blx_service_opts": "force", "blx_trigger_opts": "stop_fd",
                "blx_driver_opts": "finish", "blx_node_state": "is_ready", "blx_workload": "data",
-               "blx_config": "failover_time_ms"}
+               "blx_config": "failover_time_ms", "blx_client_opts": "flags"}
 
 
 def names_in(*patterns):

@@ -43,7 +43,7 @@ int blx_async(blx_client *client, blx_async_fn fn, blx_async_cb cb, void *data, 
 	if (blx__client_forked(client)) {
 		return blx__client_may_wait(client, error); /* returns BLX_EFORK with its message */
 	}
-	if (blx__uv_env_is_threadless(client->desk->env)) {
+	if (blx__uv_env_is_threadless(client->desk->env) && !client->is_in_host_loop) {
 		return blx__error_set(error, BLX_EINVAL,
 			"blx_async: needs a thread, and the member has BLX_NODE_NO_THREADS; use a "
 			"call that ends in _async, or a thread of your own");

@@ -10,14 +10,14 @@
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "core/base/texts.h"
+#include "core/os/uv_env.h"
 
+#include <stddef.h>
 #include <string.h>
 
-void blx_client_opts_init(blx_client_opts *opts)
+void(blx_client_opts_init)(blx_client_opts *opts)
 {
-	if (opts != NULL) {
-		*opts = (blx_client_opts)BLX_CLIENT_OPTS_INIT;
-	}
+	blx__opts_init_first(opts, offsetof(blx_client_opts, flags));
 }
 
 int blx_client_open(const char *address, const blx_client_opts *user_opts, blx_client **ret_client,
@@ -29,7 +29,9 @@ int blx_client_open(const char *address, const blx_client_opts *user_opts, blx_c
 	struct blx__key root;
 	int rv;
 
-	if (BLX__OPTS(&opts, user_opts, BLX_CLIENT_OPTS_INIT, error) != 0) {
+	if (BLX__OPTS(&opts, user_opts, BLX_CLIENT_OPTS_INIT, error) != 0 ||
+		blx__flags_check(opts.flags, BLX_CLIENT_HOST_LOOP | BLX_CLIENT_NO_WAIT,
+			"blx_client_opts", BLX_OUTCOME_NONE, error) != 0) {
 		return BLX_EINVAL;
 	}
 	if ((address == NULL && opts.credentials == NULL) || ret_client == NULL) {
@@ -40,6 +42,11 @@ int blx_client_open(const char *address, const blx_client_opts *user_opts, blx_c
 	if (opts.other_credentials != NULL && address != NULL) {
 		return blx__error_set(error, BLX_EINVAL,
 			"open a client: the credentials of two clusters take no address");
+	}
+	if (opts.other_credentials != NULL && opts.flags != 0) {
+		return blx__error_set(error, BLX_EINVAL,
+			"open a client: a handle for two clusters needs threads and must ask both "
+			"first, so it takes no flags");
 	}
 	if (opts.connect_timeout_ms == 0) {
 		opts.connect_timeout_ms = BLX_TIMEOUT_DEFAULT_MS;
@@ -61,6 +68,33 @@ void blx_client_free(blx_client *client)
 	if (client != NULL) {
 		client->ops->close(client);
 	}
+}
+
+static int check_host_loop(const blx_client *client)
+{
+	if (client == NULL || !client->is_in_host_loop) {
+		return BLX_EINVAL;
+	}
+	return blx__client_forked(client) ? BLX_EFORK : 0;
+}
+
+int blx_client_fd(blx_client *client)
+{
+	int rv = check_host_loop(client);
+
+	return rv != 0 ? rv : blx__uv_env_fd(client->desk->env);
+}
+
+int blx_client_timeout_ms(blx_client *client)
+{
+	return check_host_loop(client) != 0 ? -1 : blx__uv_env_timeout_ms(client->desk->env);
+}
+
+int blx_client_process(blx_client *client)
+{
+	int rv = check_host_loop(client);
+
+	return rv != 0 ? rv : blx__client_remote_process(client);
 }
 
 /* Sends a request whose answer is text. */

@@ -99,6 +99,7 @@ struct blx_client {
 	struct blx__alarms *_Atomic alarms;     /* owned; handle/alarm.h. NULL: not needed so far */
 	/* value of blx__forks() at creation; if it has changed, the handle is unusable */
 	unsigned forks;
+	bool is_in_host_loop;     /* BLX_CLIENT_HOST_LOOP; never for the handle of a member */
 	struct blx__key root;     /* see handle/root.h; its length is 0 without one */
 	_Atomic bool closing;     /* callers must not retry requests that end now */
 	_Atomic uint64_t written; /* highest revision written through this handle */

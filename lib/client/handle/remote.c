@@ -14,6 +14,9 @@
 #include <stdio.h>
 #include <string.h>
 
+/* Interval between two turns of the host's loop while a close waits for blx_async(). */
+#define TASKS_STEP_MS 2
+
 static struct remote *remote_of(blx_client *client)
 {
 	return blx__container_of(client, struct remote, client);
@@ -85,8 +88,36 @@ static bool remote_on_loop(blx_client *client)
 {
 	struct remote *remote = remote_of(client);
 
+	if (client->is_in_host_loop) {
+		return atomic_load(&remote->host_thread) == (uintptr_t)pthread_self();
+	}
 	return remote->loop != NULL ? remote->loop->is_inside(remote->loop)
 				    : pthread_equal(remote->thread, pthread_self()) != 0;
+}
+
+static bool is_in_callback(struct remote *remote)
+{
+	return remote->client.is_in_host_loop ? blx__uv_env_inside(remote->env)
+					      : remote_on_loop(&remote->client);
+}
+
+static void take_host_loop(struct remote *remote)
+{
+	atomic_store(&remote->host_thread, (uintptr_t)pthread_self());
+}
+
+int blx__client_remote_process(blx_client *client)
+{
+	struct remote *remote = remote_of(client);
+
+	PRE(client->is_in_host_loop);
+
+	if (is_in_callback(remote) || blx__tasks_inside(client)) {
+		return BLX_EINVAL;
+	}
+	take_host_loop(remote);
+	blx__uv_env_process(remote->env);
+	return 0;
 }
 
 /* Returns the cluster's time. The local clock may differ from it by more than a session's
@@ -174,13 +205,34 @@ static void remote_free(struct remote *remote)
 	blx__free(remote);
 }
 
+/* The functions of blx_async() need the loop for their last calls. */
+static void tasks_join(struct remote *remote)
+{
+	struct timespec until = {0};
+
+	blx__tasks_close(&remote->client.tasks);
+	if (!remote->client.is_in_host_loop) {
+		(void)blx__tasks_wait(&remote->client.tasks, NULL);
+		return;
+	}
+	take_host_loop(remote);
+	while (!blx__tasks_wait(&remote->client.tasks, &until)) {
+		blx__uv_env_process(remote->env);
+		until = blx__deadline_in(TASKS_STEP_MS);
+	}
+}
+
 static void loop_join(struct remote *remote)
 {
 	if (remote->loop != NULL) {
 		remote->loop->join(remote->loop);
 		return;
 	}
-	(void)pthread_join(remote->thread, NULL);
+	if (remote->client.is_in_host_loop) {
+		blx__uv_env_run(remote->env);
+	} else {
+		(void)pthread_join(remote->thread, NULL);
+	}
 	/* Run what the connection may have posted last. */
 	blx__uv_env_process(remote->env);
 }
@@ -194,7 +246,7 @@ static void remote_close(blx_client *client)
 		 * may have been changing the memory at the fork, so it is not freed. */
 		return;
 	}
-	if (remote_on_loop(client) || blx__tasks_inside(client) ||
+	if (is_in_callback(remote) || blx__tasks_inside(client) ||
 		check_thread(remote, NULL) != 0) {
 		blx__log(BLX__LOG_ERROR, "client",
 			"close %s: not allowed in a callback or an asynchronous function of this "
@@ -206,8 +258,7 @@ static void remote_close(blx_client *client)
 	if (remote->mover.stop != NULL) {
 		remote->mover.stop(remote->mover.data);
 	}
-	blx__tasks_close(&client->tasks);
-	(void)blx__tasks_wait(&client->tasks, NULL);
+	tasks_join(remote);
 	blx__env_post(remote->env, &remote->close_post);
 	loop_join(remote);
 	if (remote->mover.free != NULL) {
@@ -313,6 +364,11 @@ static int parts_begin(
 	} else if (rv == 0) {
 		rv = blx__uv_env_create(&remote->env, error);
 	}
+	if (rv == 0 && (opts->flags & BLX_CLIENT_HOST_LOOP) != 0) {
+		PRE(remote->loop == NULL);
+		remote->client.is_in_host_loop = true;
+		blx__uv_env_limit_threads(remote->env, BLX__UV_THREADS_LOOKUP);
+	}
 	if (rv == 0) {
 		blx__desk_init(&remote->desk, &desk_ops, remote->env, remote->address);
 		rv = opts->credentials != NULL ? secure_begin(remote, opts->credentials, error) : 0;
@@ -332,6 +388,11 @@ static uint64_t patience_ns(const blx_client_opts *opts)
 	uint64_t ms = opts->connect_timeout_ms / 2;
 
 	return (ms < PATIENCE_MAX_MS ? ms : PATIENCE_MAX_MS) * BLX__NS_PER_MS;
+}
+
+static void on_dial_post(struct blx__post *post)
+{
+	blx__remote_dial(&((struct remote *)post->data)->redial);
 }
 
 static int remote_create(const char *address, const blx_client_opts *opts,
@@ -361,10 +422,12 @@ static int remote_create(const char *address, const blx_client_opts *opts,
 	}
 	remote->backoff_ms = BLX__REMOTE_REDIAL_MIN_MS;
 	remote->patient_ns = blx__mono_ns(remote->env) + patience_ns(opts);
+	remote->time_offset_ms = blx__wall_ms(remote->env) - (int64_t)blx__mono_ms(remote->env);
 	remote->holder.forget = blx__remote_forget;
 	blx_error_init(&remote->why);
 	blx__buf_init(&remote->scratch);
 	blx__opening_init(&remote->opening);
+	blx__post_init(&remote->dial_post, on_dial_post, remote);
 	blx__post_init(&remote->close_post, on_close_post, remote);
 	blx__post_init(&remote->move_post, on_move_post, remote);
 	blx__timer_init(&remote->redial, blx__remote_dial, remote);
@@ -374,12 +437,14 @@ static int remote_create(const char *address, const blx_client_opts *opts,
 	return 0;
 }
 
-/* Closes the handle if it gets no connection. */
+/* Closes the handle if it must wait for a connection, and gets none. */
 static int await_open(struct remote *remote, const blx_client_opts *opts, blx_client **ret_client,
 	blx_error *error)
 {
-	int rv = blx__opening_wait(
-		&remote->opening, remote->address, opts->connect_timeout_ms, error);
+	int rv = (opts->flags & (BLX_CLIENT_HOST_LOOP | BLX_CLIENT_NO_WAIT)) != 0
+			 ? 0
+			 : blx__opening_wait(&remote->opening, remote->address,
+				   opts->connect_timeout_ms, error);
 
 	if (rv != 0) {
 		remote_close(&remote->client);
@@ -398,19 +463,19 @@ int blx__client_remote_open(
 	if (rv != 0) {
 		return rv;
 	}
-	(void)blx__timer_start_ms(remote->env, &remote->redial, 0);
-	rv = blx__thread_start(&remote->thread, "blixard-client", loop_thread, remote);
+	if (remote->client.is_in_host_loop) {
+		take_host_loop(remote);
+		blx__env_post(remote->env, &remote->dial_post);
+	} else {
+		(void)blx__timer_start_ms(remote->env, &remote->redial, 0);
+		rv = blx__thread_start(&remote->thread, "blixard-client", loop_thread, remote);
+	}
 	if (rv != 0) {
 		remote_free(remote);
 		return blx__error_set(
 			error, BLX_EBUSY, "open a client: start a thread: %s", strerror(rv));
 	}
 	return await_open(remote, opts, ret_client, error);
-}
-
-static void on_dial_post(struct blx__post *post)
-{
-	blx__remote_dial(&((struct remote *)post->data)->redial);
 }
 
 int blx__client_remote_open_on(const char *address, const blx_client_opts *opts,
@@ -422,7 +487,6 @@ int blx__client_remote_open_on(const char *address, const blx_client_opts *opts,
 	if (rv != 0) {
 		return rv;
 	}
-	blx__post_init(&remote->dial_post, on_dial_post, remote);
 	blx__env_post(remote->env, &remote->dial_post);
 	return await_open(remote, opts, ret_client, error);
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The handle of a member in another process or on another host, or of several that replace each
- * other. It has its own
- * loop and thread, and reconnects by itself. If the connection breaks, it sends unanswered requests
- * again. Repeated reads do no harm, and repeated writes are applied only once because of their
- * session.
+ * other. It has its own loop, which its own thread or the host runs, and reconnects by itself. If
+ * the connection breaks, it sends unanswered requests again. Repeated reads do no harm, and
+ * repeated writes are applied only once because of their session.
  */
 #ifndef BLX_CLIENT_REMOTE_H
 #define BLX_CLIENT_REMOTE_H
@@ -15,10 +14,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Opens the handle; opts must have a timeout. address may be NULL if it has credentials. Blocks
- * until a connection is established, or has failed at each address. */
+/* Opens the handle; opts must have a timeout. address may be NULL if it has credentials. Without
+ * flags, blocks until a connection is established, or has failed at each address. */
 int blx__client_remote_open(const char *address, const blx_client_opts *opts,
 	blx_client **ret_client, blx_error *error);
+
+/* Takes a turn of a handle in the host's loop. BLX_EINVAL: this is one of its callbacks. */
+int blx__client_remote_process(blx_client *client);
 
 /* A loop that runs already, in place of the handle's own. Test clusters provide it. */
 struct blx__remote_loop {

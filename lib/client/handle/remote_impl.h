@@ -29,9 +29,10 @@ struct remote {
 	 * answer. */
 	struct blx__desk desk;
 	struct blx__remote_loop *loop; /* borrowed; NULL: env and thread are its own */
-	pthread_t thread;
-	struct blx__post dial_post; /* of the first dial on a borrowed loop */
-	char *address;              /* owned; as the caller gave it, or the credentials */
+	pthread_t thread;              /* only if neither that nor the host runs the loop */
+	_Atomic uintptr_t host_thread; /* the thread of the host's loop */
+	struct blx__post dial_post;    /* of the first dial */
+	char *address;                 /* owned; as the caller gave it, or the credentials */
 	struct blx__addresses addresses;
 	bool only_given;           /* the addresses are those of the caller */
 	struct blx__secure secure; /* zeroed: the members are of this host */
@@ -70,7 +71,8 @@ struct remote {
 
 	struct blx__opening opening; /* has a lock of its own */
 
-	/* The cluster's time minus the local monotonic time, at the last hello. */
+	/* The cluster's time minus the local monotonic time, at the last hello. Before the
+	 * first, the local wall clock stands in for the cluster's time. */
 	_Atomic int64_t time_offset_ms;
 };
 

@@ -277,7 +277,7 @@ static int told_blocked(struct blx__sequence *sequence, uint32_t ms, blx_error *
 	}
 	return blx__error_set_write(error, BLX_ETIMEOUT, outcome,
 		"timed out after %u ms: the library's loop is blocked; call blx_node_process() "
-		"regularly, and never wait in a callback",
+		"or blx_client_process() regularly, and never wait in a callback",
 		(unsigned)ms);
 }
 

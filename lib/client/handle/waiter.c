@@ -158,7 +158,7 @@ static int give_up(struct waiter *waiter, uint32_t timeout_ms, struct blx__answe
 	}
 	return blx__error_set_write(error, BLX_ETIMEOUT, outcome,
 		"timed out after %u ms: the library's loop is blocked; call blx_node_process() "
-		"regularly, and never wait in a callback",
+		"or blx_client_process() regularly, and never wait in a callback",
 		(unsigned)timeout_ms);
 }
 

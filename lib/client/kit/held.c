@@ -36,8 +36,8 @@ static const char *opts_conflict(const blx_lease_opts *opts, blx_client *client,
 		       "freeing the handle ends a wait";
 	}
 	if (needs_thread && blx__uv_env_is_threadless(client->desk->env)) {
-		return "opts.on_lost and stop_fd need a thread, and the member has "
-		       "BLX_NODE_NO_THREADS; use opts.on_change";
+		return "opts.on_lost and stop_fd need a thread, and the handle has "
+		       "BLX_NODE_NO_THREADS or BLX_CLIENT_HOST_LOOP; use opts.on_change";
 	}
 	if (opts->on_change == NULL && client->ops->on_loop(client)) {
 		return "a blocking call on the library's loop thread would wait for ever; set "

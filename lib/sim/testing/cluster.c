@@ -143,9 +143,10 @@ int blx__cluster_open(blx_testcluster *cluster, const struct blx__cluster_dial *
 	struct blx__key root;
 	int rv = BLX__OPTS(&opts, user_opts, BLX_CLIENT_OPTS_INIT, error);
 
-	if (rv == 0 && (opts.credentials != NULL || opts.zone != NULL)) {
+	if (rv == 0 && (opts.credentials != NULL || opts.zone != NULL || opts.flags != 0)) {
 		rv = blx__error_set(error, BLX_EINVAL,
-			"test cluster: its handles take neither credentials nor a zone");
+			"test cluster: its handles take neither credentials nor a zone, and no "
+			"flags");
 	}
 	if (rv == 0) {
 		rv = blx__root_parse(opts.root, &root, error);

@@ -24,7 +24,7 @@ endforeach
 test('unit-api-watch',
   executable('test-api-watch', files('test_watch.c'), kwargs: member_args),
   suite: 'unit', timeout: 120)
-foreach name : ['async', 'call', 'channel', 'enroll', 'log', 'memory', 'region',
+foreach name : ['async', 'call', 'channel', 'enroll', 'host_loop', 'log', 'memory', 'region',
   'root', 'save', 'shard_abuse', 'shard_contention',
   'shard_read', 'shard_services', 'shard_watch', 'sql', 'texts', 'ttl', 'view', 'watch_call',
   'watch_initial']

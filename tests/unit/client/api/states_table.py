@@ -48,6 +48,8 @@ SKIPPED = {
     """.split(), "needs no member; tests/unit/core/base/test_text.c does it"),
     **dict.fromkeys(("blx_checker_create", "blx_checker_free", "blx_checker_load", "blx_checker_try"),
                     "needs no member; tests/unit/ops/test_apply.c does it"),
+    **dict.fromkeys(("blx_client_fd", "blx_client_process", "blx_client_timeout_ms"),
+                    "needs a handle in the host's loop; test_host_loop.c does it"),
     "blx_node_start": "test_states.c does it, where the state is",
     "blx_node_stop": "likewise",
     "blx_node_stop_begin": "likewise",
