@@ -11,7 +11,8 @@
  *
  * A member runs on its own thread by default. With BLX_NODE_HOST_LOOP it runs in the host's
  * loop: poll blx_node_fd() for reading for at most blx_node_timeout_ms(), then call
- * blx_node_process(). With BLX_NODE_NO_THREADS that loop also does its disk work.
+ * blx_node_process(). With BLX_NODE_NO_THREADS that loop also does its disk work. With
+ * BLX_NODE_NO_WAIT the member also joins, and waits for its directory, while that loop runs.
  *
  * A member does not run before blx_node_start(), after a failed start, or after it was
  * stopped. During that time its calls fail at once with BLX_EUNAVAILABLE; only local reads
@@ -199,7 +200,18 @@ enum blx_node_flags {
 	 * earlier cluster connects. The directory remembers a socket or a caller. If nothing shows
 	 * the earlier cluster, the member begins another one, which has another id.
 	 */
-	BLX_NODE_BOOTSTRAP = 32
+	BLX_NODE_BOOTSTRAP = 32,
+	/*
+	 * Let blx_node_create() and blx_node_start() return at once. The started member opens in
+	 * the background: it waits while another process holds the directory, makes the first
+	 * start, and repeats a join that fails with a temporary error. The log says what it waits
+	 * for. Only the loading of the data blocks its loop. A stop ends the wait.
+	 *
+	 * Until the member has opened, blx_node_client() returns NULL. on_change is first called
+	 * when it has opened, just before it listens: add drivers and begin your requests there.
+	 * If it cannot open or listen, on_change is called, and blx_node_failure() has the cause.
+	 */
+	BLX_NODE_NO_WAIT = 64
 };
 
 typedef struct blx_node_opts {
@@ -316,7 +328,7 @@ BLX_API void blx_node_opts_init(blx_node_opts *opts);
 
 /*
  * Opens the data directory: locks it and recovers the snapshot and the log. Blocks until
- * recovery is complete. opts is borrowed until return.
+ * recovery is complete, unless the flags have BLX_NODE_NO_WAIT. opts is borrowed until return.
  *
  * BLX_EINUSE: another process uses the directory. BLX_ECORRUPT: the directory is damaged;
  * the message gives the remedy. BLX_ENOENT: the directory holds no member.
@@ -465,7 +477,8 @@ BLX_API int blx_node_leave(blx_node *node, const blx_leave_opts *opts, blx_error
  * from a callback: the call then does nothing but log an error. */
 BLX_API void blx_node_free(blx_node *node);
 
-/* Returns the client handle of this member; borrowed from the node. NULL if node is NULL. */
+/* Returns the client handle of this member; borrowed from the node. NULL if node is NULL, or has
+ * BLX_NODE_NO_WAIT and has not opened. */
 BLX_API blx_client *blx_node_client(blx_node *node);
 
 /* The current state of a member. Text fields are NUL-terminated. */

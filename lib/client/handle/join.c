@@ -265,6 +265,8 @@ static int join_round(struct attempts *attempts)
 		blx__wait_begin(&join.wait);
 		rv = join_run(&join, &invite->hosts[i]);
 		blx__wait_end(&join.wait);
+		join.ended = true;
+		blx__uv_env_process(join.env); /* cancel_post may have come after the end */
 		attempts->may_be_applied |= attempts->why.outcome == BLX_OUTCOME_UNKNOWN;
 		/* Either side may be the first to give up on the handshake. */
 		attempts->is_any_slow |=

@@ -368,7 +368,7 @@ int blx_node_schedule_backups(blx_node *node, const blx_backup_opts *user_opts, 
 	blx_backup_opts opts;
 	int rv = BLX__OPTS(&opts, user_opts, BLX_BACKUP_OPTS_INIT, error);
 
-	rv = rv != 0 ? rv : blx__api_node_usable(node, "schedule backups", error);
+	rv = rv != 0 ? rv : blx__api_node_open_check(node, "schedule backups", error);
 	if (rv != 0) {
 		return rv;
 	}

@@ -2,6 +2,8 @@
 #include "cluster/embed/lookout.h"
 
 #include "core/base/error.h"
+#include "core/base/list.h"
+#include "core/os/cancel.h"
 #include "core/os/uv_env.h"
 
 #define STREAMS_MAX 16
@@ -17,6 +19,9 @@ struct lookout {
 	struct blx__stream *streams[STREAMS_MAX];
 	unsigned open; /* streams, also those that were closed at once */
 	struct blx__timer timer;
+	struct blx__wait wait;
+	struct blx__post cancel_post;
+	bool was_canceled;
 	struct blx__caller caller;
 };
 
@@ -42,6 +47,23 @@ static void lookout_close(struct lookout *lookout)
 static void on_timer(struct blx__timer *timer)
 {
 	lookout_close(timer->data);
+}
+
+static void on_cancel_post(struct blx__post *post)
+{
+	struct lookout *lookout = post->data;
+
+	if (lookout->listener != NULL && blx__cancel_take()) {
+		lookout->was_canceled = true;
+		lookout_close(lookout);
+	}
+}
+
+static void on_cancel(struct blx__wait *wait)
+{
+	struct lookout *lookout = blx__container_of(wait, struct lookout, wait);
+
+	blx__env_post(lookout->env, &lookout->cancel_post);
 }
 
 static void on_read(struct blx__stream *stream, const uint8_t *bytes, size_t len, void *data)
@@ -108,10 +130,16 @@ static int lookout_run(
 		lookout_close(lookout);
 	}
 	if (rv == 0) {
+		lookout->wait.wake = on_cancel;
+		blx__post_init(&lookout->cancel_post, on_cancel_post, lookout);
+		blx__wait_begin(&lookout->wait);
 		blx__uv_env_run(lookout->env);
+		blx__wait_end(&lookout->wait);
 	}
 	blx__uv_env_destroy(lookout->env);
-	return rv;
+	return lookout->was_canceled ? blx__error_set(error, BLX_ECANCELED,
+					       "create a member: the call was canceled")
+				     : rv;
 }
 
 int blx__lookout_listen(const blx_node_opts *opts, uint32_t listen_ms,

@@ -15,7 +15,8 @@ struct blx__caller {
 	struct blx__far_end far_end;
 };
 
-/* Blocks for listen_ms, or until the first caller. Fails if the member cannot listen there. */
+/* Blocks for listen_ms, or until the first caller. Fails if the member cannot listen there.
+ * BLX_ECANCELED: see os/cancel.h. */
 int blx__lookout_listen(const blx_node_opts *opts, uint32_t listen_ms,
 	struct blx__caller *ret_caller, blx_error *error);
 

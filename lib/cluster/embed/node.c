@@ -8,6 +8,7 @@
 #include "cluster/embed/first_start.h"
 #include "cluster/embed/founders.h"
 #include "cluster/embed/local.h"
+#include "cluster/embed/opts_copy.h"
 #include "cluster/member/node.h"
 #include "cluster/shard/shards.h"
 #include "cluster/snapshot/sqlite_shared.h"
@@ -15,7 +16,6 @@
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
-#include "core/os/absolute_path.h"
 #include "core/os/stack.h"
 #include "core/os/tls/tls_files.h"
 #include "core/os/uv_env.h"
@@ -38,7 +38,7 @@ static void on_change(void *data)
 {
 	blx_node *node = data;
 
-	if (node->on_change != NULL) {
+	if (node->on_change != NULL && (node->opener == NULL || node->is_open)) {
 		node->on_change(node, node->data);
 	}
 }
@@ -147,51 +147,100 @@ static int flags_check(const struct blx__node_kind *kind, uint32_t flags, blx_er
 	}
 	return blx__flags_check(flags,
 		BLX_NODE_HOST_LOOP | BLX_NODE_INSECURE_TRANSPORT | BLX_NODE_LEASE_READS |
-			BLX_NODE_SERVICES | BLX_NODE_NO_THREADS | BLX_NODE_BOOTSTRAP,
+			BLX_NODE_SERVICES | BLX_NODE_NO_THREADS | BLX_NODE_BOOTSTRAP |
+			BLX_NODE_NO_WAIT,
 		"blx_node_opts", BLX_OUTCOME_NONE, error);
 }
 
-/* The absolute forms of the paths in the options, so that the host may call chdir(). */
-struct paths {
-	char *copies[16]; /* each owned */
-	size_t count;
-};
-
-static bool path_resolve(struct paths *paths, const char **path, char *(*resolve)(const char *))
+static void close_tls(blx_node *node)
 {
-	PRE(paths->count < sizeof paths->copies / sizeof paths->copies[0]);
-
-	if (*path == NULL) {
-		return true;
-	}
-	*path = paths->copies[paths->count++] = resolve(*path);
-	return *path != NULL;
+	blx__tls_destroy(node->tls);
+	blx__free(node->tls_dir);
+	node->tls = NULL;
+	node->tls_dir = NULL;
 }
 
-/* run_dir and guard_command must be absolute anyway. False: out of memory. */
-static bool paths_resolve(struct paths *paths, blx_node_opts *opts)
+/* Loads the data. May be repeated after a failure, unless that has left node->node set. */
+static int open_member(const blx_node_opts *opts, blx_node *node, blx_error *error)
 {
-	return path_resolve(paths, &opts->data_dir, blx__absolute_path) &&
-	       path_resolve(paths, &opts->tls_dir, blx__absolute_path) &&
-	       path_resolve(paths, &opts->unit_dir, blx__absolute_path) &&
-	       path_resolve(paths, &opts->allow_file, blx__absolute_path) &&
-	       path_resolve(paths, &opts->watermark_path, blx__absolute_path) &&
-	       path_resolve(paths, &opts->socket_path, blx__absolute_socket_path) &&
-	       path_resolve(paths, &opts->agentd_socket, blx__absolute_socket_path) &&
-	       path_resolve(paths, &opts->vm_socket, blx__absolute_socket_path) &&
-	       path_resolve(paths, &opts->logs_socket, blx__absolute_socket_path);
+	int rv = open_tls(opts, node, error);
+
+	PRE(node->node == NULL);
+
+	rv = rv != 0 ? rv : open_inner(opts, node, error);
+	if (rv != 0) {
+		close_tls(node);
+	}
+	return rv;
 }
 
-static void paths_finish(struct paths *paths)
+static int open_parts(const blx_node_opts *opts, blx_node *node, blx_error *error)
 {
-	while (paths->count > 0) {
-		blx__free(paths->copies[--paths->count]);
+	int rv = open_client(opts, node, error);
+
+	if (rv == 0 && node->kind->add_modules != NULL) {
+		rv = node->kind->add_modules(opts, node, error);
 	}
+	return rv;
+}
+
+/* ---- BLX_NODE_NO_WAIT ------------------------------------------------------------ */
+
+static int on_load(const blx_node_opts *opts, void *data, blx_error *error)
+{
+	return open_member(opts, data, error);
+}
+
+/* The desk opens first, so that on_change can both add drivers and make requests. */
+static int on_loaded(const blx_node_opts *opts, void *data, blx_error *error)
+{
+	blx_node *node = data;
+	int rv = open_parts(opts, node, error);
+
+	if (rv != 0) {
+		return rv;
+	}
+	blx__desk_open(blx__node_desk(node->node));
+	node->is_open = true;
+	on_change(node);
+	rv = blx__api_node_runs(node) ? blx__api_node_begin(node, error) : 0;
+	if (!node->has_begun) {
+		blx__desk_close(blx__node_desk(node->node));
+	}
+	return rv;
+}
+
+static void on_failed(void *data)
+{
+	blx_node *node = data;
+
+	if (node->on_change != NULL) {
+		node->on_change(node, node->data);
+	}
+}
+
+/* ---- creation -------------------------------------------------------------------- */
+
+static int open_now(const blx_node_opts *user_opts, blx_node *node, blx_error *error)
+{
+	struct blx__opts_copy copy;
+	int rv = blx__opts_copy_init(&copy, user_opts, error);
+
+	if (rv != 0) {
+		return rv;
+	}
+	rv = open_member(&copy.opts, node, error);
+	rv = rv != 0 ? rv : open_parts(&copy.opts, node, error);
+	node->is_open = rv == 0;
+	blx__opts_copy_finish(&copy);
+	return rv;
 }
 
 static int create(const struct blx__node_kind *kind, const blx_node_opts *opts, blx_node **ret_node,
 	blx_error *error)
 {
+	static const struct blx__opener_cbs cbs = {
+		.load = on_load, .on_loaded = on_loaded, .on_failed = on_failed};
 	blx_node *node = blx__calloc(1, sizeof *node);
 	int rv;
 
@@ -199,6 +248,7 @@ static int create(const struct blx__node_kind *kind, const blx_node_opts *opts, 
 		return blx__error_set(error, BLX_ENOMEM, "create a member: out of memory");
 	}
 	blx__api_node_init(node);
+	node->kind = kind;
 	node->host_loop = (opts->flags & (BLX_NODE_HOST_LOOP | BLX_NODE_NO_THREADS)) != 0;
 	node->on_change = opts->on_change;
 	node->data = opts->data;
@@ -207,16 +257,9 @@ static int create(const struct blx__node_kind *kind, const blx_node_opts *opts, 
 		blx__uv_env_limit_threads(node->env, BLX__UV_THREADS_NONE);
 	}
 	if (rv == 0) {
-		rv = open_tls(opts, node, error);
-	}
-	if (rv == 0) {
-		rv = open_inner(opts, node, error);
-	}
-	if (rv == 0) {
-		rv = open_client(opts, node, error);
-	}
-	if (rv == 0 && kind->add_modules != NULL) {
-		rv = kind->add_modules(opts, node, error);
+		rv = (opts->flags & BLX_NODE_NO_WAIT) != 0
+			     ? blx__opener_create(node->env, opts, &cbs, node, &node->opener, error)
+			     : open_now(opts, node, error);
 	}
 	if (rv != 0 && node->node != NULL) {
 		blx_node_free(node); /* also closes its log, as after a run */
@@ -237,7 +280,6 @@ int blx__api_node_create(const struct blx__node_kind *kind, const blx_node_opts 
 	BLX__ENTER(error);
 
 	blx_node_opts opts;
-	struct paths paths = {.count = 0};
 	int rv;
 
 	/* The options of that release end here, and have on_change and data in other places. */
@@ -256,15 +298,10 @@ int blx__api_node_create(const struct blx__node_kind *kind, const blx_node_opts 
 			error, BLX_EINVAL, "create a member: no data directory given");
 	}
 	rv = blx__sqlite_check((opts.flags & BLX_NODE_NO_THREADS) == 0, error);
-	rv = rv != 0 ? rv : blx__first_start(&opts, error);
-	if (rv != 0) {
-		return rv;
+	if (rv == 0 && (opts.flags & BLX_NODE_NO_WAIT) == 0) {
+		rv = blx__first_start(&opts, error);
 	}
-	rv = paths_resolve(&paths, &opts)
-		     ? create(kind, &opts, ret_node, error)
-		     : blx__error_set(error, BLX_ENOMEM, "create a member: out of memory");
-	paths_finish(&paths);
-	return rv;
+	return rv != 0 ? rv : create(kind, &opts, ret_node, error);
 }
 
 int blx_node_create_store_only(const blx_node_opts *opts, blx_node **ret_node, blx_error *error)
@@ -278,7 +315,7 @@ int blx_node_create_store_only(const blx_node_opts *opts, blx_node **ret_node, b
 
 blx_client *blx_node_client(blx_node *node)
 {
-	return node != NULL ? node->client : NULL;
+	return node != NULL && node->is_open ? node->client : NULL;
 }
 
 int blx_node_state_get(blx_node *node, blx_node_state *ret_state)
@@ -295,8 +332,14 @@ int blx_node_state_get(blx_node *node, blx_node_state *ret_state)
 	if (blx__api_node_forked(node)) {
 		return BLX_EFORK; /* a thread of the parent may have held the locks at the fork */
 	}
+	if (!node->is_open) {
+		state.is_failed = blx_node_failure(node, NULL) != 0;
+		BLX__OUT(ret_state, &state);
+		return 0;
+	}
 	identity = blx__node_identity(node->node);
 	blx__node_view(node->node, &view);
+	view.is_failed = view.is_failed || blx__opener_failure(node->opener, NULL) != 0;
 	if (view.is_failed || node->phase >= BLX__PHASE_STOPPED) { /* nothing updates the view */
 		view.is_leader = false;
 		view.leader[0] = '\0';
@@ -314,8 +357,8 @@ int blx_node_state_get(blx_node *node, blx_node_state *ret_state)
 	state.is_caught_up = view.is_caught_up;
 	state.is_failed = view.is_failed;
 	state.is_removed = view.is_removed || node->has_left;
-	state.is_ready =
-		blx__api_node_runs(node) && !state.is_removed && blx__node_lack(node->node) == NULL;
+	state.is_ready = blx__api_node_runs(node) && node->has_begun && !state.is_removed &&
+			 blx__node_lack(node->node) == NULL;
 	BLX__OUT(ret_state, &state);
 	return 0;
 }
@@ -326,7 +369,8 @@ int blx_node_failure(blx_node *node, blx_error *error)
 
 	int rv = blx__api_node_usable(node, "failure", error);
 
-	return rv != 0 ? rv : blx__node_failed(node->node, error);
+	rv = rv != 0 ? rv : blx__opener_failure(node->opener, error);
+	return rv != 0 || !node->is_open ? rv : blx__node_failed(node->node, error);
 }
 
 uint64_t blx_node_loop_busy_max_ns(blx_node *node)

@@ -5,11 +5,15 @@
  * The phases are created, running, stopping, and stopped or left. A member that failed to
  * start is broken and can only be stopped. A member is left if it did not stop in time. Its
  * blocked parts may resume at any time, so its memory is never freed.
+ *
+ * With BLX_NODE_NO_WAIT, the phase is that of the loop. The member opens and begins while it is
+ * running, and may reach the later phases without either.
  */
 #ifndef BLX_EMBED_NODE_H
 #define BLX_EMBED_NODE_H
 
 #include "client/handle/client.h"
+#include "cluster/embed/opener.h"
 #include "cluster/embed/root_drop.h"
 #include "cluster/member/node.h"
 #include "core/os/tls/tls.h"
@@ -35,6 +39,11 @@ struct blx_node {
 	char *tls_dir;          /* owned; its files */
 	struct blx__node *node; /* owned */
 	blx_client *client;     /* owned */
+	/* Until this is true, only the thread that opens the member may use node and client. */
+	atomic_bool is_open;
+	atomic_bool has_begun;             /* blx__node_begin() has succeeded */
+	const struct blx__node_kind *kind; /* static */
+	struct blx__opener *opener;        /* owned; NULL: without BLX_NODE_NO_WAIT */
 	bool host_loop;
 	atomic_bool has_left; /* blx_node_leave() has succeeded; the member learns that later */
 	struct blx__root_drop root_drop;
@@ -77,6 +86,9 @@ int blx__api_node_create(const struct blx__node_kind *kind, const blx_node_opts 
 
 void blx__api_node_init(blx_node *node);
 
+/* Lets the open member listen and take part. Call before the loop runs, or on its thread. */
+int blx__api_node_begin(blx_node *node, blx_error *error);
+
 /* Frees a node that has nothing running. */
 void blx__api_node_release(blx_node *node);
 
@@ -87,6 +99,9 @@ bool blx__api_node_forked(const blx_node *node);
 
 /* Returns 0, BLX_EINVAL if node is NULL, or BLX_EFORK. what starts the error message. */
 int blx__api_node_usable(const blx_node *node, const char *what, blx_error *error);
+
+/* The same for calls that need the member's state. Also BLX_EUNAVAILABLE: it has not opened. */
+int blx__api_node_open_check(const blx_node *node, const char *what, blx_error *error);
 
 /* Returns whether this thread runs the loop and must not block. data is the blx_node. */
 bool blx__api_node_on_loop(void *data);

@@ -47,6 +47,7 @@ void blx__api_node_release(blx_node *node)
 		blx__uv_env_process(node->env);
 		blx__node_release_program(node->node);
 	}
+	blx__opener_destroy(node->opener);
 	blx__client_local_destroy(node->client);
 	blx__node_free(node->node);
 	blx__tls_destroy(node->tls);
@@ -89,6 +90,19 @@ int blx__api_node_usable(const blx_node *node, const char *what, blx_error *erro
 	return 0;
 }
 
+int blx__api_node_open_check(const blx_node *node, const char *what, blx_error *error)
+{
+	int rv = blx__api_node_usable(node, what, error);
+
+	if (rv == 0 && !node->is_open) {
+		return blx__error_set(error, BLX_EUNAVAILABLE,
+			"%s: the member has not opened yet; with BLX_NODE_NO_WAIT, call this in "
+			"on_change, once blx_node_client() returns the handle",
+			what);
+	}
+	return rv;
+}
+
 /* ---- starting ------------------------------------------------------------ */
 
 static void loop_is_mine(blx_node *node)
@@ -123,25 +137,47 @@ static int thread_start(blx_node *node, blx_error *error)
 	return 0;
 }
 
-/* Call with the lock held. */
-static int start(blx_node *node, blx_error *error)
+int blx__api_node_begin(blx_node *node, blx_error *error)
 {
 	int rv = blx__root_drop_start(&node->root_drop, error);
 
 	rv = rv != 0 ? rv : blx__node_begin(node->node, error);
+	if (rv != 0) {
+		blx__root_drop_stop(&node->root_drop);
+	}
+	blx__uv_env_spare_fds(node->env, rv == 0);
+	node->has_begun = rv == 0;
+	return rv;
+}
+
+/* Undoes what a start has begun, if no thread runs the loop. */
+static void start_undo(blx_node *node)
+{
+	if (node->opener != NULL) {
+		blx__opener_stop(node->opener);
+		return;
+	}
+	blx__desk_close(blx__node_desk(node->node));
+	blx__root_drop_stop(&node->root_drop);
+	blx__uv_env_spare_fds(node->env, false);
+}
+
+/* Call with the lock held. The phase comes first, because the opener reads it on the loop. */
+static int start(blx_node *node, blx_error *error)
+{
+	int rv = node->opener != NULL ? blx__opener_start(node->opener, error)
+				      : blx__api_node_begin(node, error);
+
+	node->phase = rv == 0 ? BLX__PHASE_RUNNING : BLX__PHASE_BROKEN;
 	if (rv == 0 && node->host_loop) {
 		loop_is_mine(node); /* until another thread calls blx_node_process() */
 	} else if (rv == 0) {
 		rv = thread_start(node, error);
 		if (rv != 0) {
-			blx__desk_close(blx__node_desk(node->node));
+			start_undo(node);
+			node->phase = BLX__PHASE_BROKEN;
 		}
 	}
-	if (rv != 0) {
-		blx__root_drop_stop(&node->root_drop);
-	}
-	blx__uv_env_spare_fds(node->env, rv == 0);
-	node->phase = rv == 0 ? BLX__PHASE_RUNNING : BLX__PHASE_BROKEN;
 	return rv;
 }
 
@@ -260,13 +296,18 @@ int blx_node_process(blx_node *node)
 
 static void shut_tell(blx_node *node, bool have_returned)
 {
-	blx__tasks_leave(&node->client->tasks);
-	if (blx__node_left(node->node, &node->stop_result) == 0 && !have_returned) {
-		(void)blx__error_set(&node->stop_result, BLX_ETIMEOUT,
-			"stop a member: it has stopped, but a function of blx_async() has not "
-			"returned; its memory is kept until this process ends");
+	if (node->is_open) {
+		blx__tasks_leave(&node->client->tasks);
 	}
-	if (node->stop_result.code == 0) {
+	if ((node->node == NULL || blx__node_left(node->node, &node->stop_result) == 0) &&
+		!have_returned) {
+		(void)blx__error_set(&node->stop_result, BLX_ETIMEOUT,
+			"stop a member: it has stopped, but %s has not returned; its memory is "
+			"kept "
+			"until this process ends",
+			node->is_open ? "a function of blx_async()" : "its first start");
+	}
+	if (node->stop_result.code == 0 && node->node != NULL) {
 		(void)blx__node_hand_over_result(node->node, &node->stop_result);
 	}
 	if (node->stop_cb != NULL) {
@@ -279,11 +320,14 @@ static void shut_tell(blx_node *node, bool have_returned)
 	(void)pthread_mutex_unlock(&node->lock);
 }
 
-/* The loop also waits for the functions of blx_async(), so that blx_node_free() need not. */
+/* The loop also waits for the functions of blx_async(), or for the opener, so that blx_node_free()
+ * need not. */
 static void on_shut(void *data)
 {
 	blx_node *node = data;
-	bool have_returned = blx__tasks_wait(&node->client->tasks, &(struct timespec){0});
+	bool have_returned = node->is_open
+				     ? blx__tasks_wait(&node->client->tasks, &(struct timespec){0})
+				     : blx__opener_is_idle(node->opener);
 
 	if (have_returned || blx__mono_ns(node->env) >= node->tasks_until_ns ||
 		blx__timer_start_ms(node->env, &node->tasks_timer, TASKS_STEP_MS) != 0) {
@@ -298,7 +342,9 @@ static void on_tasks_timer(struct blx__timer *timer)
 
 static void close_tasks(blx_node *node)
 {
-	blx__tasks_close(&node->client->tasks);
+	if (node->is_open) {
+		blx__tasks_close(&node->client->tasks);
+	}
 	blx__uv_env_spare_fds(node->env, false);
 }
 
@@ -308,10 +354,15 @@ static void shut(void *data)
 	uint64_t tasks_ms = (uint64_t)node->stop_timeout_ms + STOP_GRACE_MS / 2;
 
 	close_tasks(node);
+	blx__opener_stop(node->opener);
 	blx__root_drop_stop(&node->root_drop);
 	node->tasks_until_ns = blx__mono_ns(node->env) + tasks_ms * BLX__NS_PER_MS;
 	blx__timer_init(&node->tasks_timer, on_tasks_timer, node);
-	blx__node_shut(node->node, node->stop_timeout_ms, on_shut, node);
+	if (node->node != NULL) {
+		blx__node_shut(node->node, node->stop_timeout_ms, on_shut, node);
+	} else {
+		on_shut(node);
+	}
 }
 
 static void on_stop_post(struct blx__post *post)
@@ -328,7 +379,8 @@ static void on_stop_post(struct blx__post *post)
 /* Call with the lock held. Workloads that are handed over may need blx_async() to save. */
 static void stop_begin(blx_node *node, uint32_t timeout_ms)
 {
-	node->hands_over = blx__api_node_runs(node) && blx__node_stop_hands_over(node->node);
+	node->hands_over = blx__api_node_runs(node) && node->has_begun &&
+			   blx__node_stop_hands_over(node->node);
 	if (!node->hands_over) {
 		close_tasks(node);
 	}
@@ -348,7 +400,8 @@ int blx_node_hand_over(blx_node *node, blx_error *error)
 		return rv;
 	}
 	(void)pthread_mutex_lock(&node->lock);
-	if (node->phase == BLX__PHASE_RUNNING && blx__node_hands_over(node->node)) {
+	if (node->phase == BLX__PHASE_RUNNING && node->has_begun &&
+		blx__node_hands_over(node->node)) {
 		rv = blx__error_set(
 			error, BLX_EBUSY, "hand services over: not done yet; call again");
 	}
@@ -495,7 +548,7 @@ static int stop(blx_node *node, uint32_t timeout_ms, blx_error *error)
 	if (node->phase == BLX__PHASE_STOPPING || node->has_thread) {
 		wait_shut(node, &until);
 	}
-	if (!node->shut) {
+	if (!node->shut && node->is_open) {
 		leave_tasks(node);
 	}
 	node->told = true;
@@ -508,7 +561,7 @@ static int stop(blx_node *node, uint32_t timeout_ms, blx_error *error)
 /* Returns whether this thread runs a callback or a function that the stop waits for. */
 static bool is_inside(const blx_node *node)
 {
-	return blx__uv_env_inside(node->env) || blx__tasks_inside(node->client);
+	return blx__uv_env_inside(node->env) || (node->is_open && blx__tasks_inside(node->client));
 }
 
 int blx_node_stop(blx_node *node, uint32_t timeout_ms, blx_error *error)

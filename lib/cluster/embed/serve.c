@@ -16,7 +16,7 @@ int blx_node_serve(
 
 	int rv;
 
-	rv = blx__api_node_usable(node, "serve", error);
+	rv = blx__api_node_open_check(node, "serve", error);
 	if (rv != 0) {
 		return rv;
 	}

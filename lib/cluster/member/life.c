@@ -327,7 +327,9 @@ int blx__node_begin(struct blx__node *node, blx_error *error)
 	blx__timeouts_tick(node);
 	tick_next(node);
 	blx__node_poll(node);
-	blx__desk_open(&node->system.desk);
+	if (blx__desk_check(&node->system.desk, NULL) != 0) {
+		blx__desk_open(&node->system.desk);
+	}
 	return 0;
 }
 

@@ -52,6 +52,7 @@ struct blx__node_opts {
 
 int blx__node_open(
 	const struct blx__node_opts *opts, struct blx__node **ret_node, blx_error *error);
+/* Opens the desk, unless the caller has done so earlier in the same turn of the loop. */
 int blx__node_begin(struct blx__node *node, blx_error *error);
 
 /* ANY THREAD: says that blx__node_shut() will follow. Returns whether it should wait, because the

@@ -5,6 +5,7 @@
 #include "core/base/clock.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
+#include "core/os/fiber.h"
 #include "core/os/thread.h"
 #include "core/os/tls/crypto.h"
 #include "core/os/uv_impl.h"
@@ -418,14 +419,15 @@ static void run_end(struct blx__uv *uv)
 void blx__uv_env_run(struct blx__env *env)
 {
 	struct blx__uv *uv = blx__uv_of(env);
+	uv_run_mode mode = uv->threads == BLX__UV_THREADS_ALL ? UV_RUN_DEFAULT : UV_RUN_ONCE;
 
 	run_begin(uv);
 	while (!atomic_load(&uv->stop)) {
-		(void)uv_run(&uv->loop,
-			uv->threads == BLX__UV_THREADS_ALL ? UV_RUN_DEFAULT : UV_RUN_ONCE);
+		(void)uv_run(&uv->loop, blx__fiber_is_running() ? UV_RUN_NOWAIT : mode);
 		if (has_works(uv)) {
 			works_turn(uv);
 		}
+		blx__fiber_yield();
 	}
 	atomic_store(&uv->stop, false);
 	run_end(uv);

@@ -34,7 +34,7 @@ bool blx__uv_env_is_threadless(const struct blx__env *env);
  * the worker threads. */
 void blx__uv_env_destroy(struct blx__env *env);
 
-/* Runs until blx__uv_env_stop(). */
+/* Runs until blx__uv_env_stop(). In a fiber it never waits, but yields after each turn. */
 void blx__uv_env_run(struct blx__env *env);
 
 /* ANY THREAD. Returns whether this thread is running the loop, which means that it is in a

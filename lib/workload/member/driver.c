@@ -58,22 +58,32 @@ static int add_driver(struct blx__node *node, const blx_driver_opts *opts, blx_e
 	return blx__steward_add_driver(&migration->steward, opts, error);
 }
 
+/* A member with BLX_NODE_NO_WAIT begins after its first on_change. */
+static bool takes_drivers(blx_node *node)
+{
+	return node->phase == BLX__PHASE_CREATED ||
+	       (blx__api_node_runs(node) && blx__api_node_on_loop(node) && !node->has_begun &&
+		       blx_node_failure(node, NULL) == 0);
+}
+
 int blx_node_add_driver(blx_node *node, const blx_driver_opts *opts, blx_error *error)
 {
 	BLX__ENTER(error);
 
 	blx_driver_opts taken;
-	int rv = blx__api_node_usable(node, "add a driver", error);
+	int rv = blx__api_node_open_check(node, "add a driver", error);
 
 	rv = rv != 0 ? rv : blx__driver_opts_take(&taken, opts, error);
 	if (rv != 0) {
 		return rv;
 	}
 	(void)pthread_mutex_lock(&node->lock);
-	rv = node->phase == BLX__PHASE_CREATED
+	rv = takes_drivers(node)
 		     ? add_driver(node->node, &taken, error)
 		     : blx__error_set(error, BLX_EINVAL,
-			       "add the driver %s: call this before blx_node_start()", taken.name);
+			       "add the driver %s: call this before blx_node_start(), or with "
+			       "BLX_NODE_NO_WAIT in the first on_change",
+			       taken.name);
 	(void)pthread_mutex_unlock(&node->lock);
 	return rv;
 }
