@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 examples = {}
-foreach name : ['hello', 'cluster', 'poll', 'seatd', 'tinyblix']
+foreach name : ['hello', 'cluster', 'poll', 'prefork', 'seatd', 'tinyblix']
   examples += { name: executable('example-' + name, files(name + '.c'),
     dependencies: [dep_blixard], install: false) }
 endforeach

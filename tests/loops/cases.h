@@ -10,5 +10,7 @@ void case_cycles(const char *dir);
 void case_flight(const char *dir);
 void case_leases(const char *dir);
 void case_lease_cost(const char *dir);
+void case_client(const char *dir);
+void case_opening(const char *dir);
 
 #endif

@@ -103,10 +103,29 @@ static void process(struct host *host, int i)
 	}
 }
 
+static int client_left_ms(const struct host *host)
+{
+	uint64_t now_ns = host_now_ns();
+
+	return host->client == NULL ? HOST_LONG_MS
+	       : host->client_due_ns > now_ns
+		       ? (int)((host->client_due_ns - now_ns + 999999) / 1000000)
+		       : 0;
+}
+
+static void process_client(struct host *host)
+{
+	int ms;
+
+	CHECK(blx_client_process(host->client) == 0);
+	ms = blx_client_timeout_ms(host->client);
+	host->client_due_ns = host_now_ns() + (uint64_t)(ms >= 0 ? ms : 2 * HOST_LONG_MS) * 1000000;
+}
+
 void host_turn(struct host *host)
 {
-	struct pollfd fds[HOST_MEMBERS_MAX];
-	int timeout = HOST_LONG_MS;
+	struct pollfd fds[HOST_MEMBERS_MAX + 1];
+	int timeout = client_left_ms(host) < HOST_LONG_MS ? client_left_ms(host) : HOST_LONG_MS;
 
 	for (int i = 0; i < host->count; i++) {
 		int ms = blx_node_timeout_ms(host->nodes[i]);
@@ -114,7 +133,11 @@ void host_turn(struct host *host)
 		fds[i] = (struct pollfd){.fd = blx_node_fd(host->nodes[i]), .events = POLLIN};
 		timeout = ms >= 0 && ms < timeout ? ms : timeout;
 	}
-	CHECK(poll(fds, (nfds_t)host->count, timeout) > 0 || timeout < HOST_LONG_MS);
+	fds[host->count] = (struct pollfd){.fd = blx_client_fd(host->client), .events = POLLIN};
+	CHECK(poll(fds, (nfds_t)host->count + 1, timeout) > 0 || timeout < HOST_LONG_MS);
+	if (fds[host->count].revents != 0 || client_left_ms(host) == 0) {
+		process_client(host);
+	}
 	for (int i = 0; i < host->count; i++) {
 		if (fds[i].revents != 0 || blx_node_timeout_ms(host->nodes[i]) == 0) {
 			process(host, i);

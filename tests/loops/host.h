@@ -19,6 +19,10 @@ struct host {
 	blx_node *nodes[HOST_MEMBERS_MAX]; /* owned; NULL: does not run */
 	char dirs[HOST_MEMBERS_MAX][256];
 	int count;
+	/* Borrowed; may be NULL. host_turn() also runs it, but asks for its timeout only after it
+	 * has processed it, as a loop without a hook before its wait does. */
+	blx_client *client;
+	uint64_t client_due_ns;
 	blx_node_opts opts; /* for the next start */
 	/* Of one blx_node_process(). */
 	uint64_t longest_cpu_ns;

@@ -12,7 +12,8 @@ int main(int argc, char **argv)
 		void (*run)(const char *dir);
 	} cases[] = {{"five", case_five}, {"refusals", case_refusals}, {"latency", case_latency},
 		{"cycles", case_cycles}, {"flight", case_flight}, {"leases", case_leases},
-		{"lease-cost", case_lease_cost}};
+		{"lease-cost", case_lease_cost}, {"client", case_client},
+		{"opening", case_opening}};
 
 	for (size_t i = 0; argc == 3 && i < sizeof cases / sizeof cases[0]; i++) {
 		if (strcmp(argv[1], cases[i].name) == 0) {
@@ -21,6 +22,7 @@ int main(int argc, char **argv)
 		}
 	}
 	fprintf(stderr,
-		"usage: test-loops five|refusals|latency|cycles|flight|leases|lease-cost DIR\n");
+		"usage: test-loops five|refusals|latency|cycles|flight|leases|lease-cost|client|"
+		"opening DIR\n");
 	return 2;
 }
