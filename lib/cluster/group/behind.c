@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/behind.h"
 
-#define NEVER UINT64_MAX
+#define NEVER   UINT64_MAX
+#define UNKNOWN UINT64_MAX /* as a commit, which nothing reaches */
 
 void blx__behind_hear(
 	struct blx__behind *behind, const struct blx__behind_mark *mark, uint64_t heard_ns)
@@ -10,9 +11,22 @@ void blx__behind_hear(
 		behind->next = *mark;
 		behind->latest = *mark;
 		atomic_store(&behind->since_ns, heard_ns != 0 ? heard_ns : NEVER);
+	} else if (blx__behind_awaits_mark(behind)) {
+		behind->next = behind->next.commit == UNKNOWN ? *mark : behind->next;
+		behind->latest = *mark;
 	} else if (mark->commit >= behind->latest.commit) { /* a new leader may know less */
 		behind->latest = *mark;
 	}
+}
+
+void blx__behind_offer(struct blx__behind *behind, uint64_t heard_ns)
+{
+	blx__behind_hear(behind, &(struct blx__behind_mark){.commit = UNKNOWN}, heard_ns);
+}
+
+bool blx__behind_awaits_mark(const struct blx__behind *behind)
+{
+	return behind->latest.commit == UNKNOWN;
 }
 
 void blx__behind_apply(struct blx__behind *behind, uint64_t applied)

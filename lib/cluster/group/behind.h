@@ -7,6 +7,7 @@
 #ifndef BLX_GROUP_BEHIND_H
 #define BLX_GROUP_BEHIND_H
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 /* At that time, a leader said that the index is committed. */
@@ -22,9 +23,17 @@ struct blx__behind {
 	struct blx__behind_mark latest;
 };
 
-/* Notes a mark that is not applied yet. heard_ns: when a leader was heard before; 0: never. */
+/* Notes a mark that is awaited, or not applied yet. heard_ns: when a leader was heard before; 0:
+ * never. */
 void blx__behind_hear(
 	struct blx__behind *behind, const struct blx__behind_mark *mark, uint64_t heard_ns);
+
+/* Notes that the leader offers a snapshot. That says nothing of the later entries, so the replica
+ * is behind until it has applied a mark that comes afterwards. */
+void blx__behind_offer(struct blx__behind *behind, uint64_t heard_ns);
+
+/* Returns whether the next mark is needed, even if it is applied. */
+bool blx__behind_awaits_mark(const struct blx__behind *behind);
 
 void blx__behind_apply(struct blx__behind *behind, uint64_t applied);
 

@@ -70,10 +70,18 @@ void blx__group_hear_leader(struct blx__group *group, uint64_t commit)
 {
 	struct blx__behind_mark mark = {.commit = commit, .at_ns = blx__group_now_ns(group)};
 
-	if (commit > blx__raft_applied(group->info.raft)) {
+	if (commit > blx__raft_applied(group->info.raft) ||
+		blx__behind_awaits_mark(&group->behind)) {
 		blx__behind_hear(&group->behind, &mark, atomic_load(&group->heard_ns));
+		blx__behind_apply(&group->behind, blx__raft_applied(group->info.raft));
 	}
 	blx__contact_note(group, mark.at_ns);
+}
+
+void blx__group_hear_offer(struct blx__group *group)
+{
+	blx__behind_offer(&group->behind, atomic_load(&group->heard_ns));
+	blx__contact_note(group, blx__group_now_ns(group));
 }
 
 /* Never 0, which would say that there is no gap. */

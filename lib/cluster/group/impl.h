@@ -137,6 +137,8 @@ int blx__group_send(
 
 /* Notes a message of the leader that says that this index is committed. */
 void blx__group_hear_leader(struct blx__group *group, uint64_t commit);
+/* Likewise, with a snapshot. */
+void blx__group_hear_offer(struct blx__group *group);
 
 /* Notes a leader's commit index, before raft sees the message. */
 void blx__group_hear_commit(struct blx__group *group, uint64_t commit);

@@ -41,7 +41,7 @@ bool blx__group_follow_asleep(struct blx__group *group, uint64_t leader, uint64_
 		if (!blx__io_is_asleep(group->io)) {
 			blx__io_sleeping_leader(group->io, leader, commit);
 		}
-		blx__contact_note(group, blx__group_now_ns(group));
+		blx__group_hear_leader(group, commit);
 		blx__io_sleep(group->io);
 		return true;
 	}

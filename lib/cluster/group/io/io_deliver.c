@@ -34,14 +34,11 @@ void blx__io_deliver(struct blx__io *io, struct raft_message *message, raft_id f
 		blx__wire_free(message);
 		return;
 	}
-	if (is_from_leader(io, message)) {
-		bool has_commit = message->type == RAFT_IO_APPEND_ENTRIES;
-		uint64_t commit = has_commit ? message->append_entries.leader_commit : 0;
-
-		blx__group_hear_leader(io->group, commit);
-		if (has_commit) {
-			blx__group_hear_commit(io->group, commit);
-		}
+	if (is_from_leader(io, message) && message->type == RAFT_IO_APPEND_ENTRIES) {
+		blx__group_hear_leader(io->group, message->append_entries.leader_commit);
+		blx__group_hear_commit(io->group, message->append_entries.leader_commit);
+	} else if (is_from_leader(io, message)) {
+		blx__group_hear_offer(io->group);
 	}
 	if (io->group->traces.count > 0) {
 		trace_answer(io->group, message, from);

@@ -573,7 +573,7 @@ void blx__io_install_begin(struct blx__io *io, struct raft_message *message, raf
 	io->install = install;
 	io->fetches += install->manifest.index != io->fetch_index;
 	io->fetch_index = install->manifest.index;
-	blx__group_hear_leader(io->group, args->last_index);
+	blx__group_hear_offer(io->group);
 	work_submit(install, open_run, on_opened);
 }
 

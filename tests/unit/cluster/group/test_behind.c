@@ -38,3 +38,21 @@ Test(behind, a_replica_has_no_age_until_it_has_caught_up_once)
 	blx__behind_apply(&behind, 10);
 	cr_assert_eq(blx__behind_current_ns(&behind, 200), 200);
 }
+
+Test(behind, a_snapshot_makes_no_replica_current_until_the_leader_says_what_is_committed)
+{
+	struct blx__behind behind = {0};
+
+	blx__behind_offer(&behind, 100);
+	blx__behind_apply(&behind, 50);
+	cr_assert_eq(blx__behind_current_ns(&behind, 200), 100);
+	hear(&behind, 60, 300, 200);
+	blx__behind_offer(&behind, 300);
+	blx__behind_apply(&behind, 60);
+	cr_assert_eq(blx__behind_current_ns(&behind, 400), 300);
+	cr_assert(blx__behind_awaits_mark(&behind));
+	hear(&behind, 60, 500, 400);
+	blx__behind_apply(&behind, 60);
+	cr_assert_eq(blx__behind_current_ns(&behind, 500), 500);
+	cr_assert_not(blx__behind_awaits_mark(&behind));
+}
