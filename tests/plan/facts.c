@@ -99,17 +99,17 @@ static bool recovery_says(char **args)
 static unsigned decoded; /* in this look */
 static unsigned most_decoded;
 
-void __real_blx__scene_recovery_update(struct blx__scene *scene);
-void __wrap_blx__scene_recovery_update(struct blx__scene *scene);
+void __real_blx__recovery_update(struct blx__scene *scene);
+void __wrap_blx__recovery_update(struct blx__scene *scene);
 int __real_blx__leftovers_read(
 	const struct blx__tree *tree, const char *node, struct blx__leftovers *ret_leftovers);
 int __wrap_blx__leftovers_read(
 	const struct blx__tree *tree, const char *node, struct blx__leftovers *ret_leftovers);
 
-void __wrap_blx__scene_recovery_update(struct blx__scene *scene)
+void __wrap_blx__recovery_update(struct blx__scene *scene)
 {
 	decoded = 0;
-	__real_blx__scene_recovery_update(scene);
+	__real_blx__recovery_update(scene);
 }
 
 int __wrap_blx__leftovers_read(

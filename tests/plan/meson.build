@@ -20,7 +20,7 @@ plan_story = executable('plan-story', files('colocation.c', 'data_phrases.c', 'f
     'port_phrases.c', 'stops.c', 'waits.c',
     'period.c', 'plans.c', 'story.c'),
   link_whole: plan_fleet + [plan_cluster], kwargs: member_args,
-  link_args: oracle_link_args + ['-Wl,--wrap=blx__leftovers_read,--wrap=blx__scene_recovery_update'])
+  link_args: oracle_link_args + ['-Wl,--wrap=blx__leftovers_read,--wrap=blx__recovery_update'])
 foreach name : [
     'vip', 'vip-definition', 'vip-hosts', 'vip-rollout',
     'address', 'adoption', 'beside', 'companion', 'leftover-copy', 'leftover-none',
@@ -49,6 +49,7 @@ foreach name : [
     'removed-host', 'restart-once', 'restart-pending', 'restart-returns',
     'namesake', 'namesake-data', 'namesake-failed', 'namesake-forged', 'namesake-maintenance',
     'namesake-first-start', 'namesake-upgraded', 'namesake-vm',
+    'restored-bare', 'restored-confirmed',
     'restored-hold', 'restored-hold-early', 'restored-hosts', 'restored-shared-data',
     'restored-late-host', 'restored-newer-data', 'restored-stop', 'restored-vm',
     'restored-other-cluster', 'restored-no-host', 'restored-none',

@@ -18,6 +18,7 @@
 #include "programs.h"
 #include "store/record/service/unit_report.h"
 #include "unit/workload/host/fleet.h"
+#include "store/record/cluster/recover.h"
 
 #include <blixard/error.h>
 #include <stdio.h>
@@ -257,6 +258,12 @@ static void recover(char **args)
 {
 	(void)args;
 	(void)cluster_put("/:config/recovered.fence", "true");
+}
+
+static void confirm_former_hosts(char **args)
+{
+	(void)args;
+	(void)cluster_put("/:config/recovered.fence", BLX__RESTORE_CONFIRMED_TEXT);
 }
 
 static void recover_service(char **args)
@@ -828,6 +835,7 @@ static const struct script_command phrases[] = {
 	{"when host * joins again with its old id", rejoin_with_id},
 	{"when a backup is saved", save},
 	{"when the cluster is restored", restore},
+	{"when an operator confirms that the former hosts are off", confirm_former_hosts},
 	{"when host * shuts down", shut_down},
 	{"when host * boots", boot},
 	{"when another member leads", elect},

@@ -20,7 +20,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__guard_diverge', 'blx__compare_tick', 'blx__rollback_on_link',
   'blx__boot_open', 'blx__boot_is_fenced',
   'blx__clock_believe', 'blx__checkpoints_tick', 'blx__checkpoints_clear', 'blx__request_move', 'blx__saves_fresh',
-  'blx__fold', 'blx__plan_is_halted', 'blx__scene_has_outlived', 'blx__restore_is_waiting',
+  'blx__fold', 'blx__plan_is_halted', 'blx__fence_is_confirmed', 'blx__restore_is_waiting',
   'blx__readiness_note',
   'blx__vip_why_leave', 'blx__copies_can_spare', 'blx__rollout_check', 'blx__deployment_decode', 'blx__deployment_add_version',
   'blx__stay_awaits_host', 'blx__plan_stay', 'blx__stay_state_of', 'blx__agent_wish_of', 'blx__stay_waiver_of',

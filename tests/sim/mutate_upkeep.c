@@ -130,14 +130,18 @@ bool __wrap_blx__plan_is_halted(
 	       __real_blx__plan_is_halted(halt, tree, ago_ns);
 }
 
-bool __real_blx__scene_has_outlived(const struct blx__scene *scene, int64_t stop_ms);
-bool __wrap_blx__scene_has_outlived(const struct blx__scene *scene, int64_t stop_ms);
-
-bool __wrap_blx__scene_has_outlived(const struct blx__scene *scene, int64_t stop_ms)
+static bool is_hasty(void)
 {
 	return sim_mutations.which == SIM_MUTATE_HASTY_PRIMARY ||
-	       sim_mutations.which == SIM_MUTATE_HASTY_RESTORE ||
-	       __real_blx__scene_has_outlived(scene, stop_ms);
+	       sim_mutations.which == SIM_MUTATE_HASTY_RESTORE;
+}
+
+bool __real_blx__fence_is_confirmed(const void *value, size_t len);
+bool __wrap_blx__fence_is_confirmed(const void *value, size_t len);
+
+bool __wrap_blx__fence_is_confirmed(const void *value, size_t len)
+{
+	return is_hasty() || __real_blx__fence_is_confirmed(value, len);
 }
 
 bool __real_blx__restore_is_waiting(const struct blx__tree *tree);

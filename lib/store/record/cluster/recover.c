@@ -38,7 +38,7 @@ static void recover_service(struct blx__service *service)
 		service->timestamp = 0; /* that of the old state is no origin for the new one */
 		(void)snprintf(service->detail, sizeof service->detail,
 			"the cluster was recovered: a host of the old one may still run it; see "
-			"\"blixard kv get /:config/recovered.fence\"");
+			"\"blixard status\"");
 	}
 }
 
@@ -89,14 +89,32 @@ static bool recover_job(struct blx__job *job)
 	return has_changed;
 }
 
+const struct blx__item *blx__recover_fence(const struct blx__tree *tree)
+{
+	return blx__tree_get(tree, (const uint8_t *)BLX__RECOVER_FENCE_KEY, BLX__RECOVER_FENCE_LEN);
+}
+
+static bool begins(const void *value, size_t len, const char *prefix)
+{
+	return len >= strlen(prefix) && memcmp(value, prefix, strlen(prefix)) == 0;
+}
+
+bool blx__fence_is_of_restore(const void *value, size_t len)
+{
+	return begins(value, len, BLX__RESTORE_FENCE_TEXT);
+}
+
+bool blx__fence_is_confirmed(const void *value, size_t len)
+{
+	return begins(value, len, BLX__RESTORE_CONFIRMED_TEXT) ||
+	       begins(value, len, BLX__RECOVER_CONFIRMED_TEXT);
+}
+
 bool blx__restore_is_waiting(const struct blx__tree *tree)
 {
-	const struct blx__item *fence = blx__tree_get(
-		tree, (const uint8_t *)BLX__RECOVER_FENCE_KEY, BLX__RECOVER_FENCE_LEN);
-	size_t len = strlen(BLX__RESTORE_FENCE_TEXT);
+	const struct blx__item *fence = blx__recover_fence(tree);
 
-	return fence != NULL && fence->value_len >= len &&
-	       memcmp(blx__item_value(fence), BLX__RESTORE_FENCE_TEXT, len) == 0;
+	return fence != NULL && blx__fence_is_of_restore(blx__item_value(fence), fence->value_len);
 }
 
 int blx__record_recover(const struct blx__item *item, char **ret_text)

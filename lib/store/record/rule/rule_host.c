@@ -4,6 +4,7 @@
 
 #include "core/base/format.h"
 #include "core/base/time.h"
+#include "store/record/cluster/recover.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/service/host_id.h"
 #include "store/record/service/leftovers.h"
@@ -86,10 +87,18 @@ static int check_lease(
 				 "says until when: stop or move the service first");
 }
 
-/* A node that a member has claimed without a lease runs no units. */
-static bool is_to_report(const struct blx__host *node)
+/* A node that a member has claimed without a lease runs no units. A restore waits for its host all
+ * the same, but older members let a client remove it. */
+static bool is_to_report(const struct change *change, const struct blx__host *node)
 {
-	return node != NULL && !node->former_units_off && !node->drivers_only &&
+	if (node == NULL || node->former_units_off) {
+		return false;
+	}
+	if (blx__restore_is_waiting(change->tree) &&
+		blx__setting_of(change->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_FORMER_HOSTS) {
+		return true;
+	}
+	return !node->drivers_only &&
 	       (node->member == 0 || node->member == BLX__MEMBER_RECOVERED || node->lease != 0);
 }
 
@@ -101,7 +110,7 @@ static int check_recovery(
 	bool is_awaited = false;
 	int rv = 0;
 
-	if (is_to_report(before) &&
+	if (is_to_report(change, before) &&
 		(after == NULL || after->member != before->member ||
 			after->lease != before->lease) &&
 		change->item->create_revision < blx__recovery_revision(change->tree)) {

@@ -5,6 +5,7 @@
 #include "store/kv/json.h"
 #include "store/kv/path.h"
 #include "store/record/cluster/settings.h"
+#include "store/record/service/host_id.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -86,7 +87,8 @@ int blx__recovery_add_host(const struct blx__item *item, void *hosts)
 {
 	const uint8_t *name;
 	bool nomem = false;
-	bool is_claimed;
+	json_int_t member;
+	bool has_units;
 	json_t *root;
 	size_t len;
 
@@ -95,10 +97,14 @@ int blx__recovery_add_host(const struct blx__item *item, void *hosts)
 		return 0;
 	}
 	root = blx__json_parse(blx__item_value(item), item->value_len, 0, &nomem);
-	is_claimed = json_integer_value(json_object_get(root, "member")) != 0;
+	member = json_integer_value(json_object_get(root, "member"));
+	has_units = member == BLX__MEMBER_RECOVERED
+			    ? !json_is_true(json_object_get(root, "former_units_off"))
+			    : member != 0 &&
+				      json_integer_value(json_object_get(root, "lease")) != 0 &&
+				      !json_is_true(json_object_get(root, "drivers_only"));
 	json_decref(root);
-	if (is_claimed &&
-		json_array_append_new(hosts, json_stringn((const char *)name, len)) != 0) {
+	if (has_units && json_array_append_new(hosts, json_stringn((const char *)name, len)) != 0) {
 		return BLX_ENOMEM;
 	}
 	return nomem ? BLX_ENOMEM : 0;

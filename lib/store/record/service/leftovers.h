@@ -24,8 +24,8 @@ uint64_t blx__recovery_revision(const struct blx__tree *tree);
 /* Writes the id of the cluster that this one was recovered from; empty: none. BLX_ENOMEM. */
 int blx__recovery_source(const struct blx__tree *tree, char ret_id[BLX__CLUSTER_ID_TEXT]);
 
-/* Appends the name of a node that a host has claimed to a JSON array, which becomes "hosts" in the
- * note of the recovery. Ignores other items. BLX_ENOMEM. */
+/* Appends the name of a node whose host may have units to a JSON array, which becomes "hosts" in
+ * the note of the recovery. Ignores other items. BLX_ENOMEM. */
 int blx__recovery_add_host(const struct blx__item *item, void *hosts);
 
 /* Returns false if that list is known to lack the node. */

@@ -142,6 +142,7 @@ struct blx__agent {
 	const struct blx__agent_ops *ops;
 	void *data;
 	struct blx__units *units; /* borrowed */
+	bool has_only_drivers;    /* so it cannot see the units of its host */
 	/* Both borrowed; set them before the first look. NULL: this host runs no VMs. */
 	const struct blx__driver *vm_driver;
 	struct blx__vmm *vmm;

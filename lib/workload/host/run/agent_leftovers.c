@@ -135,8 +135,8 @@ void blx__agent_leftovers_report(
 	struct blx__leftovers *own;
 
 	/* The leader removes the report with the former member. */
-	if (recovery != 0 && !has_read(agent, recovery) && agent->node_member == agent->member &&
-		!agent->shards.has_doubts &&
+	if (recovery != 0 && !has_read(agent, recovery) && !agent->has_only_drivers &&
+		agent->node_member == agent->member && !agent->shards.has_doubts &&
 		agent->ops->mono_ns(agent->data) >= agent->report.leftovers_again_ns) {
 		read_stamps(agent, tree, recovery);
 	}

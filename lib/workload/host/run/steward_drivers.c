@@ -72,6 +72,7 @@ int blx__steward_add_driver(
 		}
 		steward->units = &table->units;
 		steward->agent.units = &table->units;
+		steward->agent.has_only_drivers = table->host_units == NULL;
 	}
 	rv = add_to_table(table, opts, error);
 	if (rv == 0 && (opts->flags & BLX_DRIVER_HANDS_OVER) != 0) {

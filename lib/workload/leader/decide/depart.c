@@ -8,7 +8,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "workload/leader/decide/deciders.h"
-#include "workload/leader/decide/scene/recovery.h"
+#include "workload/leader/decide/recovery.h"
 #include "workload/leader/decide/service/situation.h"
 #include "placement/reserve.h"
 #include "store/kv/path.h"
@@ -85,10 +85,8 @@ static bool is_abandoned(const struct blx__scene *scene, const char *name)
 {
 	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
 
-	if (blx__host_is_former(name)) {
-		return scene->recovery.awaited == NULL;
-	}
-	return (node != NULL && node->gone) || blx__scene_awaits_member(scene, name);
+	return blx__host_is_former(name) || (node != NULL && node->gone) ||
+	       blx__scene_awaits_member(scene, name);
 }
 
 /* Marks services as stopped that had their last place on such a node, once their fence has passed.
@@ -200,14 +198,6 @@ static bool has_successor(const struct blx__scene *scene, const struct blx__scen
 	return scene->has_member != NULL && scene->has_member(node->name, scene->data);
 }
 
-/* The hosts of a recovered cluster join one by one, and their records have the labels. The wait for
- * a host also needs its record. */
-static bool awaits_successor(const struct blx__scene *scene, const struct blx__scene_node *node)
-{
-	return scene->recovered && !has_successor(scene, node) &&
-	       (node->facts.member == BLX__MEMBER_RECOVERED || blx__scene_awaits_node(scene, node));
-}
-
 /* Another member has the node's name. Gives it the record, with the settings that go by name. */
 static void hand_over(struct blx__hand *hand, const struct blx__scene_node *node)
 {
@@ -255,7 +245,7 @@ static int end_node(const struct blx__scene_node *node, struct blx__txn *txn)
 static bool keeps_reservations(const struct blx__scene *scene, const struct blx__scene_node *node)
 {
 	return node->facts.member == BLX__MEMBER_RECOVERED &&
-	       (scene->recovered || has_successor(scene, node));
+	       (blx__recovery_is_open(scene) || has_successor(scene, node));
 }
 
 static void look_at(const struct blx__scene *scene, const struct blx__scene_node *node,
@@ -292,7 +282,7 @@ void blx__plan_departed(const struct blx__scene *scene, struct blx__moves *moves
 	settle(scene, moves);
 	for (i = 0; scene->has_leavers && i < scene->nodes_count && !blx__moves_full(moves); i++) {
 		const struct blx__scene_node *node = scene->nodes[i];
-		bool is_free = node->gone && !awaits_successor(scene, node) &&
+		bool is_free = node->gone && !blx__recovery_keeps_node(scene, node) &&
 			       !is_needed(scene, node->name) &&
 			       release_all(scene, node->name, moves);
 

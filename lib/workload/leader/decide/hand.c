@@ -13,7 +13,7 @@
 #include "store/record/cluster/recover.h"
 #include "store/record/table/replace.h"
 #include "workload/leader/decide/place/chain.h"
-#include "workload/leader/decide/scene/recovery.h"
+#include "workload/leader/decide/recovery.h"
 #include "store/record/service/outcome.h"
 #include "store/record/service/explanation.h"
 #include "store/record/rule/foreign_keys.h"
@@ -134,7 +134,7 @@ void blx__hand_rely_on_no_recovery(struct blx__hand *hand)
 		.key = (const uint8_t *)BLX__RECOVER_FENCE_KEY,
 		.key_len = BLX__RECOVER_FENCE_LEN};
 
-	if (hand->scene->share.is_sharded && !hand->scene->recovered) {
+	if (hand->scene->share.is_sharded && !blx__recovery_is_open(hand->scene)) {
 		blx__hand_note(hand, blx__txn_add(&hand->txn, &line));
 	}
 }
@@ -227,7 +227,7 @@ static void put_service(struct blx__hand *hand, const char *name, const struct b
 		return;
 	}
 	if (hand->scene->has_outcomes &&
-		blx__scene_doubts_stop(hand->scene, service->wanted, service->shared)) {
+		blx__recovery_doubts_stop(hand->scene, service->wanted, service->shared)) {
 		(void)blx__requests_overrule(&service->requests);
 	} else if (hand->scene->has_outcomes) {
 		blx__service_end_requests(service, false);

@@ -3,7 +3,7 @@
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/scene/settled.h"
 #include "store/record/service/outcome.h"
-#include "workload/leader/decide/scene/recovery.h"
+#include "workload/leader/decide/recovery.h"
 #include "core/base/assert.h"
 #include "workload/leader/decide/gates.h"
 #include "workload/leader/decide/heal.h"
@@ -215,7 +215,7 @@ void blx__plan_outcomes(const struct blx__scene *scene, struct blx__moves *moves
 			continue;
 		}
 		if (service->blocks_reports ||
-			!blx__scene_doubts_stop(scene, service->wanted, service->shared) ||
+			!blx__recovery_doubts_stop(scene, service->wanted, service->shared) ||
 			blx__requests_overrule(&hand.service->requests)) {
 			blx__hand_end(&hand, moves, NULL); /* each write adds what is due */
 		} else {

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_scheduler = static_library('blx-scheduler',
   files(
-    'depart.c', 'fence.c', 'gates.c', 'hand.c', 'heal.c', 'health.c', 'lapse.c', 'recovered.c',
+    'depart.c', 'fence.c', 'gates.c', 'hand.c', 'heal.c', 'health.c', 'lapse.c', 'recovery.c',
     'attested.c', 'boot.c', 'namesakes.c', 'power.c', 'stay.c', 'told.c', 'uses.c',
     'hand_choose.c', 'service_steps.c', 'stop_order.c', 'waits.c',
     'probation.c', 'copies/flapping.c',
@@ -15,7 +15,7 @@ lib_scheduler = static_library('blx-scheduler',
     'place/address.c', 'place/assign.c', 'place/chain.c', 'place/data.c', 'place/moved_from.c', 'place/newer_data.c',
     'place/program.c', 'copies/preflight.c', 'copies/program.c',
     'place/service.c', 'place/vip.c',
-    'scene/queue.c', 'scene/recovery.c', 'scene/roll.c', 'scene/scene.c', 'scene/scene_entries.c',
+    'scene/queue.c', 'scene/roll.c', 'scene/scene.c', 'scene/scene_entries.c',
     'scene/scene_index.c', 'scene/scene_update.c', 'scene/settled.c',
     'service/awaited.c', 'service/situation.c', 'service/table.c',
     'vm/claims.c', 'vm/hand_vm.c', 'vm/live.c', 'vm/reservations.c', 'vm/vm.c'),

@@ -11,6 +11,7 @@
 #include "store/record/cluster/checkpoint_record.h"
 #include "store/request/protocol.h"
 #include "workload/leader/loop/hosts.h"
+#include "workload/leader/decide/recovery.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -109,7 +110,7 @@ static bool is_awaited(const char *name, struct blx__checkpoint *checkpoint, voi
 
 	(void)checkpoint;
 	return strcmp(name, BLX__RECONCILE_FORMER_HOSTS) == 0
-		       ? scene->recovered
+		       ? blx__recovery_is_open(scene)
 		       : blx__scene_node_of(scene, name) != NULL;
 }
 
@@ -118,7 +119,7 @@ static void record_hosts(struct blx__long_waits *long_waits)
 	struct blx__scene *scene = &long_waits->reconcile->scene;
 
 	blx__checkpoints_retain(long_waits->group, BLX__CHECKPOINT_HOST, is_awaited, scene);
-	if (scene->recovered) {
+	if (blx__recovery_is_open(scene)) {
 		record_silence(long_waits, NULL);
 	}
 	for (size_t i = 0; i < scene->nodes_count; i++) {

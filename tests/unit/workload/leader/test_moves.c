@@ -6,6 +6,7 @@
 #include "store/record/cluster/recover.h"
 #include "support/test.h"
 #include "support/txns.h"
+#include "workload/leader/decide/recovery.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -788,11 +789,11 @@ Test(moves, after_a_recovery_nothing_starts_that_the_old_cluster_may_run)
 	looks(4);
 	cr_assert(has(BLX_RECORD_SERVICE, "web", "\"owner\""));
 	cr_assert_not(has(BLX_RECORD_SERVICE, "slow", "\"owner\""));
-	cr_assert(world.scene.recovered);
+	cr_assert(blx__recovery_is_open(&world.scene));
 	world.leads_ago = 126 * S;
 	looks(4);
 	cr_assert(has(BLX_RECORD_SERVICE, "slow", "\"owner\""));
-	cr_assert_not(world.scene.recovered);
+	cr_assert_not(blx__recovery_is_open(&world.scene));
 	end();
 }
 

@@ -28,6 +28,7 @@
 #include "store/record/rule/rule.h"
 #include "store/record/service/explanation.h"
 #include "store/record/service/clearance.h"
+#include "workload/leader/decide/recovery.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -321,7 +322,8 @@ static void follow_calendar(struct step *step)
 	int64_t due;
 
 	if (!job->is_scheduled) {
-		if (has_due_times && step->scene->recovered && job->handled_until != 0) {
+		if (has_due_times && blx__recovery_is_open(step->scene) &&
+			job->handled_until != 0) {
 			lose_due_times(step, &schedule);
 		}
 		job->is_scheduled = 1;

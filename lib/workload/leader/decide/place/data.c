@@ -387,8 +387,8 @@ static void explain_tie(
 		/* Only the hosts know whether a directory has the stamp. */
 		(void)snprintf(why->text, sizeof why->text,
 			"no node has a current copy of its data; if its directory has survived: "
-			"blixard svc data %.63s --current NODE; if that is new or restored, use "
-			"--accept NODE instead",
+			"blixard svc data %.63s --current NODE; otherwise restore the data first, "
+			"and use --accept NODE",
 			hand->name);
 		return;
 	}

@@ -1,14 +1,83 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workload/leader/decide/place/newer_data.h"
 
+#include "core/base/mem.h"
 #include "store/kv/path.h"
 #include "store/record/service/leftovers.h"
-#include "workload/leader/decide/scene/recovery.h"
+#include "workload/leader/decide/recovery.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define WITHOUT_DATA "start it without: blixard svc start %.63s --node NODE"
+
+/* ---- the reports of the hosts ----------------------------------------------------- */
+
+/* A node's report, decoded once in a pass. */
+struct blx__scene_stamps {
+	struct blx__scene_stamps *next; /* owned; in the order of the nodes */
+	const char *node;               /* borrowed */
+	struct blx__leftovers leftovers;
+	bool is_of_source[BLX__LEFTOVER_STAMPS_MAX]; /* the cluster that was recovered wrote it */
+};
+
+void blx__scene_reports_finish(struct blx__scene_reports *reports)
+{
+	while (reports->stamps != NULL) {
+		struct blx__scene_stamps *first = reports->stamps;
+
+		reports->stamps = first->next;
+		blx__free(first);
+	}
+	*reports = (struct blx__scene_reports){.is_known = false};
+}
+
+/* False: out of memory. */
+static bool add_stamps(
+	const struct blx__scene *scene, const char *node, const struct blx__leftovers *leftovers)
+{
+	struct blx__scene_stamps *stamps = blx__calloc(1, sizeof *stamps);
+	struct blx__scene_stamps **end = &scene->notes->reports.stamps;
+	char source[BLX__CLUSTER_ID_TEXT];
+
+	if (stamps == NULL || blx__recovery_source(scene->tree, source) != 0) {
+		blx__free(stamps);
+		return false;
+	}
+	stamps->node = node;
+	stamps->leftovers = *leftovers;
+	for (size_t i = 0; i < leftovers->stamps_count; i++) {
+		stamps->is_of_source[i] = strcmp(leftovers->stamps[i].cluster, source) == 0;
+	}
+	while (*end != NULL) {
+		end = &(*end)->next;
+	}
+	*end = stamps;
+	return true;
+}
+
+/* Reads the reports when a pass first asks for them. */
+static const struct blx__scene_reports *reports_of(const struct blx__scene *scene)
+{
+	struct blx__scene_reports *found = &scene->notes->reports;
+
+	for (size_t i = 0; !found->is_known && i < scene->nodes_count; i++) {
+		const struct blx__scene_node *node = scene->nodes[i];
+		struct blx__leftovers leftovers;
+		bool is_unheard = blx__recovery_read_report(scene, node, &leftovers)
+					  ? leftovers.stamps_count > 0 &&
+						    !add_stamps(scene, node->name, &leftovers)
+					  : blx__recovery_expects_report(scene, node);
+
+		if (is_unheard && found->unheard == NULL) {
+			found->unheard = node;
+		}
+	}
+	found->is_known = true;
+	return found;
+}
+
+/* ---- a service -------------------------------------------------------------------- */
 
 static bool is_from_source(const struct blx__scene *scene, const char *name)
 {
@@ -32,7 +101,7 @@ bool blx__data_may_be_newer(
 		!is_from_source(scene, service->name)) {
 		return false;
 	}
-	reports = blx__scene_reports(scene);
+	reports = reports_of(scene);
 	return reports->unheard != NULL || reports->stamps != NULL;
 }
 
@@ -122,7 +191,7 @@ static void explain_doubt(
 
 bool blx__data_is_newer(struct blx__hand *hand, struct blx__why *ret_why)
 {
-	const struct blx__scene_reports *reports = blx__scene_reports(hand->scene);
+	const struct blx__scene_reports *reports = reports_of(hand->scene);
 	const struct blx__scene_node *unheard = reports->unheard;
 	struct findings found = {.overflow = NULL};
 

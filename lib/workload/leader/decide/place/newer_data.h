@@ -12,4 +12,6 @@ bool blx__data_may_be_newer(
 /* Call after that. Returns whether the service must wait, and then sets why. */
 bool blx__data_is_newer(struct blx__hand *hand, struct blx__why *ret_why);
 
+void blx__scene_reports_finish(struct blx__scene_reports *reports);
+
 #endif

@@ -67,7 +67,8 @@ struct blx__scene_gates {
 	size_t first;    /* index of the model's first node that must confirm gates */
 };
 
-/* Likewise, what the hosts of a recovered cluster have reported of their data (recovery.h). */
+/* Likewise, what the hosts of a recovered cluster have reported of their data
+ * (place/newer_data.c). */
 struct blx__scene_reports {
 	bool is_known;
 	const struct blx__scene_node *unheard; /* answers, and has not reported; NULL: none */

@@ -5,6 +5,7 @@
 #include "workload/leader/decide/scene/scene_entries.h"
 #include "workload/leader/decide/scene/settled.h"
 #include "workload/leader/decide/service/situation.h"
+#include "workload/leader/decide/recovery.h"
 
 /* ---- what depends on a record ---------------------------------------------------- */
 
@@ -335,7 +336,7 @@ static bool try_settle(void *entry, bool was_woken, void *data)
 	if (change->roll == BLX__SCENE_SERVICES) {
 		struct blx__scene_service *service = entry;
 
-		if (was_woken || !service->is_timeless || blx__scene_is_recovering(change->scene)) {
+		if (was_woken || !service->is_timeless || blx__recovery_is_open(change->scene)) {
 			reset_service(change->scene, service);
 		}
 	} else if (change->roll == BLX__SCENE_JOBS) {

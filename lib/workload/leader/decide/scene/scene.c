@@ -5,14 +5,14 @@
 #include "core/base/format.h"
 #include "core/base/mem.h"
 #include "workload/leader/decide/health.h"
+#include "workload/leader/decide/place/newer_data.h"
 #include "workload/leader/decide/scene/scene_entries.h"
 #include "workload/leader/decide/stay.h"
 #include "store/kv/path.h"
 #include "store/record/table/fields.h"
-#include "store/record/cluster/recover.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/service/host_id.h"
-#include "workload/leader/decide/scene/recovery.h"
+#include "workload/leader/decide/recovery.h"
 
 #include <string.h>
 
@@ -160,13 +160,6 @@ uint64_t blx__scene_revision_of(const struct blx__scene *scene, const char *name
 
 /* ---- when a service can be given away ------------------------------------------- */
 
-bool blx__scene_has_outlived(const struct blx__scene *scene, int64_t stop_ms)
-{
-	return !scene->recovered ||
-	       scene->kept_ago("", scene->data) >=
-		       blx__fence_ns(BLX__LEASE_MAX_MS, stop_ms, scene->margin_ns);
-}
-
 int64_t blx__scene_fence_ns(const struct blx__scene *scene,
 	const struct blx__scene_service *service, const struct blx__scene_node *node)
 {
@@ -176,7 +169,6 @@ int64_t blx__scene_fence_ns(const struct blx__scene *scene,
 	return blx__fence_ns(lease_ms, service->fence_ms, scene->margin_ns);
 }
 
-/* A recovered record may have an outdated promise, so that wait counts with the stop timeout. */
 bool blx__scene_is_fenced(
 	const struct blx__scene *scene, const struct blx__scene_service *service, const char *name)
 {
@@ -192,24 +184,21 @@ bool blx__scene_is_fenced(
 		return false;
 	}
 	if (blx__host_is_former(name)) { /* only a recovery leaves a run on such a host */
-		return blx__scene_has_outlived(scene, service->stop_agreed);
+		return !blx__recovery_holds(scene, service);
+	}
+	if (blx__recovery_left_ns(scene, service->stop_agreed) > 0) {
+		return false;
 	}
 	if (scene->share.is_sharded && node != NULL) {
-		return blx__scene_has_outlived(scene, service->stop_agreed) &&
-		       blx__scene_has_lapsed(service, node);
+		return blx__scene_has_lapsed(service, node);
 	}
-	return (blx__scene_has_outlived(scene, service->stop_agreed) &&
-		scene->kept_ago(name, scene->data) >= blx__scene_fence_ns(scene, service, node));
+	return scene->kept_ago(name, scene->data) >= blx__scene_fence_ns(scene, service, node);
 }
 
 bool blx__scene_is_clear(const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	if (service->owner[0] != '\0' || blx__stay_is_untraced(service) ||
-		(!service->shared && !blx__scene_has_outlived(scene, service->stop_agreed))) {
-		return false;
-	}
-	/* A shared service may have become exclusive after the backup. A copy cannot. */
-	if (scene->recovery.awaited != NULL && service->copy_digest == 0) {
+		blx__recovery_holds(scene, service)) {
 		return false;
 	}
 	return service->seen_node[0] == '\0' || service->seen == BLX_SERVICE_STOPPED ||

@@ -287,11 +287,18 @@ struct blx__scene_share {
 	void *data;
 };
 
-/* What the hosts of a recovered cluster have reported, as of this look (scene/recovery.h). */
+enum blx__recovery_stage {
+	BLX__RECOVERY_CLOSED, /* no host of a former cluster runs anything */
+	BLX__RECOVERY_LEASES, /* one may run exclusive services, until its lease has ended */
+	BLX__RECOVERY_HOSTS   /* one may run anything, and has yet to report */
+};
+
+/* As of this pass. Only decide/recovery.c interprets it. */
 struct blx__scene_recovery {
 	uint64_t revision; /* of the last recovery; 0: none, or hosts cannot report */
-	const struct blx__scene_node
-		*awaited; /* holds up all services after a restore; NULL: none */
+	enum blx__recovery_stage stage;
+	bool is_restore;   /* it is open, and its source was a backup */
+	bool is_confirmed; /* it is open, and an operator has said that all former hosts are off */
 };
 
 enum blx__scene_roll {
@@ -352,7 +359,6 @@ struct blx__scene {
 	int64_t margin_ns;
 	bool has_agents;  /* some node has a fence agent */
 	bool has_leavers; /* some node has an open drain, or is gone */
-	bool recovered;   /* a host of the cluster before the recovery may still run any service */
 	struct blx__health_limits limits;
 	size_t drain_parallel;
 	bool has_unit_reports; /* the cluster version allows them */
@@ -458,11 +464,6 @@ int64_t blx__fence_ns(int64_t lease_ms, int64_t stop_ms, int64_t margin_ns);
 int64_t blx__scene_fence_ns(const struct blx__scene *scene,
 	const struct blx__scene_service *service, const struct blx__scene_node *node);
 
-/* True if no host of the cluster before the recovery can still run a service with that time to
- * stop. The leader hears none of those hosts, so it counts the longest lease from when it began
- * to lead. */
-bool blx__scene_has_outlived(const struct blx__scene *scene, int64_t stop_ms);
-
 /* True if the service can no longer run on the node, because the time of blx__fence_ns() has
  * passed. For a shared service there is no need to wait, and for one that stays no time is enough.
  */
@@ -476,12 +477,6 @@ bool blx__scene_has_lapsed(
 
 /* True if the service runs nowhere, and will not run until a node gets it. */
 bool blx__scene_is_clear(const struct blx__scene *scene, const struct blx__scene_service *service);
-
-/* True while a host of the cluster before a recovery holds up any service. */
-static inline bool blx__scene_is_recovering(const struct blx__scene *scene)
-{
-	return scene->recovered || scene->recovery.awaited != NULL;
-}
 
 /* True if the service's host has reported that it no longer runs. */
 static inline bool blx__scene_has_ended(const struct blx__scene_service *service)

@@ -4,10 +4,10 @@
 #include "core/base/format.h"
 #include "store/record/cluster/failover_times.h"
 #include "workload/leader/decide/health.h"
+#include "workload/leader/decide/place/newer_data.h"
 #include "workload/leader/decide/scene/queue.h"
-#include "workload/leader/decide/scene/recovery.h"
+#include "workload/leader/decide/recovery.h"
 #include "workload/leader/decide/scene/scene_entries.h"
-#include "store/record/cluster/recover.h"
 #include "store/record/cluster/settings.h"
 
 #include <string.h>
@@ -20,6 +20,7 @@ static void forget(struct blx__scene *scene)
 	scene->notes->has_model = false;
 	scene->notes->backlog = 0;
 	scene->notes->gates.is_known = false;
+	blx__scene_reports_finish(&scene->notes->reports);
 	scene->has_agents = false;
 	scene->has_leavers = false;
 	if (!scene->notes->has_taken && scene->rolls[BLX__SCENE_NODES].counted == 0) {
@@ -79,8 +80,6 @@ int blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree, uint
 	scene->notes->migrated_gone = 0;
 	scene->notes->migrated_new = 0;
 	scene->margin_ns = (int64_t)blx__failover_times_of(tree).margin_ns;
-	scene->recovered = blx__tree_get(tree, (const uint8_t *)BLX__RECOVER_FENCE_KEY,
-				   BLX__RECOVER_FENCE_LEN) != NULL;
 	scene->has_unit_reports = blx__unit_reports_are_allowed(tree);
 	scene->has_waivers = blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_STAY;
 	scene->has_colocations =
@@ -96,7 +95,7 @@ int blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree, uint
 	scene->has_agents = scene->has_agents &&
 			    blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_FENCE_AGENTS;
 	if (rv == 0) {
-		blx__scene_recovery_update(scene);
+		blx__recovery_update(scene);
 		blx__queue_refresh(scene);
 	}
 	return rv;

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/time.h"
 #include "workload/leader/decide/service/situation.h"
+#include "workload/leader/decide/recovery.h"
 
 #include <stdio.h>
 
@@ -58,10 +59,8 @@ static int64_t left_ns_of(const struct blx__scene *scene, const struct blx__scen
 		return left_of(blx__scene_fence_ns(scene, service, node),
 			scene->kept_ago(name, scene->data), age_ns);
 	}
-	if (deadline == RECOVERY && scene->recovery.awaited == NULL) {
-		return left_of(
-			blx__fence_ns(BLX__LEASE_MAX_MS, service->stop_agreed, scene->margin_ns),
-			scene->kept_ago("", scene->data), age_ns);
+	if (deadline == RECOVERY && scene->recovery.stage != BLX__RECOVERY_HOSTS) {
+		return left_of(blx__recovery_left_ns(scene, service->stop_agreed), 0, age_ns);
 	}
 	if (deadline == DRAIN && node != NULL && node->draining && node->drain_deadline != 0) {
 		return left_of(node->drain_deadline, scene->time_ns, 0);

@@ -15,6 +15,7 @@
 #include "workload/leader/decide/scene/scene_index.h"
 #include "workload/leader/decide/stay.h"
 #include "workload/leader/decide/stop_order.h"
+#include "workload/leader/decide/recovery.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -127,9 +128,7 @@ static int classify_doubt(const struct query *query)
 	if (blx__stay_is_untraced(service) || (is_silent && service->awaits_host)) {
 		return BLX__HOLDER_WAIVED;
 	}
-	if ((!service->shared && !blx__scene_has_outlived(scene, service->stop_agreed)) ||
-		(!is_owned(query) && scene->recovery.awaited != NULL &&
-			service->copy_digest == 0)) {
+	if (blx__recovery_holds(scene, service)) {
 		return BLX__HOLDER_FORMER;
 	}
 	return is_silent ? BLX__HOLDER_SILENT : BLX__HOLDER_STOPPING;
@@ -441,7 +440,7 @@ void blx__service_classify(const struct blx__scene *scene, struct blx__scene_ser
 	service->open_columns = (uint16_t)narrow(&query, (1U << BLX__COLUMNS) - 1, &service->rules);
 	service->upkeep = upkeep_of(scene, service);
 	service->is_timeless = service->owner[0] == '\0' && service->seen_node[0] == '\0' &&
-			       service->migration[0] == '\0' && !blx__scene_is_recovering(scene);
+			       service->migration[0] == '\0' && !blx__recovery_is_open(scene);
 }
 
 const struct blx__service_rule *blx__service_rule_of(const struct blx__scene *scene,
