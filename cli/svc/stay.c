@@ -19,5 +19,14 @@ VERB_BY(svc_maintenance, set_maintenance, VERB_MEMBER,
 	.data = VERB_DATA(maintenance_call, blx_service_set_maintenance));
 VERB_BY(node_maintenance, set_maintenance, VERB_MEMBER,
 	.data = VERB_DATA(maintenance_call, blx_host_set_maintenance));
-VERB_CALLS(node_confirm_off, blx_host_confirm_off);
 VERB_CALLS(svc_confirm_stopped, blx_service_confirm_stopped);
+
+VERB(node_confirm_off, VERB_MEMBER)
+{
+	bool is_all = opt_flag(&ctx->args, OPT_FORMER);
+
+	REFUSE_IF(ctx, is_all == (ctx->args.words_count > 0), "give either NAME or --former");
+	CALL(ctx, blx_host_confirm_off, is_all ? BLX_FORMER_HOSTS : ctx->args.words[0],
+		ctx_left_ms(ctx));
+	return out_done(ctx);
+}

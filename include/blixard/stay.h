@@ -40,12 +40,22 @@ BLX_API int blx_service_set_maintenance(
 BLX_API int blx_host_set_maintenance(
 	blx_client *client, const char *node, int is_on, uint32_t timeout_ms, blx_error *error);
 
+/* In place of a name: all hosts of the cluster before a restore, a recovery or a promotion. It is
+ * for blx_host_confirm_off(), and for the "waits" of blx_service_obstacles(). */
+#define BLX_FORMER_HOSTS "@former"
+
 /*
  * Confirms that a silent host is switched off. Its services that stay or are in maintenance then
  * fail over, and a restored cluster stops waiting for it. The host may boot again when the call has
  * returned. If it is only cut off, services run twice.
  *
- * BLX_ECONFLICT: the node is Healthy. BLX_ENOENT: no such node.
+ * BLX_FORMER_HOSTS confirms that each host of the former cluster is off, was installed anew, or has
+ * joined this one. The cluster then waits only for the reports of its own hosts: not for the old
+ * leases, and for no blx_service_confirm_stopped().
+ *
+ * BLX_ECONFLICT: the node is Healthy, unless a restore waits for it and its member runs no units.
+ * BLX_ENOENT: no such node, or no former cluster. BLX_EVERSION: BLX_FORMER_HOSTS needs cluster
+ * version 7.
  */
 BLX_API int blx_host_confirm_off(
 	blx_client *client, const char *node, uint32_t timeout_ms, blx_error *error);

@@ -8,6 +8,7 @@
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "core/os/cancel.h"
+#include "workload/api/former_hosts.h"
 #include "workload/api/node_services.h"
 #include "workload/api/service.h"
 #include "store/record/rule/rule.h"
@@ -310,39 +311,6 @@ int blx_service_confirm_stopped(
 	return rv != 0 ? rv : blx__consensus_failed(visit_all(&order, confirm, error), error);
 }
 
-static int change_former_units(void *record, int exists, void *data, blx_error *error)
-{
-	struct blx__host *node = record;
-
-	if (!exists || node->former_units_off) {
-		return 1;
-	}
-	node->former_units_off = 1;
-	return 0;
-}
-
-/* Writes the node only while a recovered cluster waits, so that otherwise the call needs no right
- * to do so. A client that may not read the fence gets no further than the services. */
-static int confirm_former_units(const struct order *order, blx_error *error)
-{
-	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = blx__left_ms(order->until_ns)};
-	blx_error why = BLX_ERROR_INIT;
-	blx_value *fence = NULL;
-	int rv = blx_get_consistent(
-		order->client, "/:config/recovered.fence", &opts, &fence, NULL, &why);
-
-	blx_value_free(fence);
-	if (rv == BLX_ENOENT || rv == BLX_EPERM) {
-		return 0;
-	}
-	if (rv != 0) {
-		blx__error_copy(error, &why);
-		return rv;
-	}
-	return blx__record_change(order->client, BLX_RECORD_HOST, order->node, order->until_ns,
-		change_former_units, NULL, error);
-}
-
 int blx_host_confirm_off(
 	blx_client *client, const char *node, uint32_t timeout_ms, blx_error *error)
 {
@@ -352,9 +320,17 @@ int blx_host_confirm_off(
 		.client = client, .node = node, .until_ns = blx__until_ns(timeout_ms)};
 	int rv = check_order(&order, "confirm that a host is off", error);
 
+	if (rv == 0 && strcmp(node, BLX_FORMER_HOSTS) == 0) {
+		return blx__consensus_failed(
+			blx__former_hosts_confirm(client, order.until_ns, error), error);
+	}
+	if (rv == 0 && blx__former_host_is_bare(client, node, order.until_ns)) {
+		return blx__consensus_failed(
+			blx__former_host_confirm(client, node, order.until_ns, error), error);
+	}
 	rv = rv != 0 ? rv : check_silent(&order, node, error);
 	if (rv == 0 && order.is_known) {
-		rv = confirm_former_units(&order, error);
+		rv = blx__former_host_confirm(client, node, order.until_ns, error);
 	}
 	rv = rv != 0 ? rv : visit_all(&order, confirm, error);
 	if (rv == 0 && !order.is_known) {
