@@ -539,7 +539,8 @@ static blx_apply_opts opts_of_files(const struct ctx *ctx)
 		.atomic = opt_flag(&ctx->args, OPT_ATOMIC),
 		.flags = (opt_flag(&ctx->args, OPT_RESTART) ? BLX_APPLY_RESTART : 0) |
 			 (opt_flag(&ctx->args, OPT_STOP) ? BLX_APPLY_STOP : 0) |
-			 (opt_flag(&ctx->args, OPT_RETRY) ? BLX_APPLY_RETRY : 0),
+			 (opt_flag(&ctx->args, OPT_RETRY) ? BLX_APPLY_RETRY : 0) |
+			 (opt_flag(&ctx->args, OPT_JOBS_DONE) ? BLX_APPLY_JOBS_DONE : 0),
 		.label = opt_text(&ctx->args, OPT_LABEL)};
 }
 

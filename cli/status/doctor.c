@@ -21,13 +21,31 @@ static json_t *overview_get(struct ctx *ctx, uint32_t flags, json_t **ret_member
 	return status_parse(ctx, blx_report_json(report));
 }
 
-static void print_findings(const json_t *findings, size_t max, bool with_remedies)
+static void print_recovery(const json_t *overview)
 {
-	size_t count = json_array_size(findings);
+	const json_t *list = json_object_get(overview, "recovery");
 
-	for (size_t i = 0; i < count && i < max; i++) {
-		const json_t *finding = json_array_get(findings, i);
+	if (list == NULL) {
+		return;
+	}
+	printf("Left to do after the recovery:\n");
+	FOREACH_ITEM (item, list) {
+		out_printf("%-8s  %s\n", status_text(item, "kind"), status_text(item, "text"));
+		out_printf("%-8s  %s\n", "", status_text(item, "remedy"));
+	}
+	printf("\n");
+}
 
+static void print_findings(const json_t *overview, size_t max, bool with_remedies)
+{
+	const json_t *findings = json_object_get(overview, "findings");
+	size_t count = 0;
+
+	print_recovery(overview);
+	FOREACH_ITEM (finding, findings) {
+		if (status_has(finding, "awaited") || count++ >= max) {
+			continue;
+		}
 		colour_set(stdout, colour_of_state(status_text(finding, "severity")));
 		printf("%-8s  ", status_text(finding, "severity"));
 		colour_set(stdout, COLOUR_NONE);
@@ -37,7 +55,7 @@ static void print_findings(const json_t *findings, size_t max, bool with_remedie
 		}
 	}
 	if (count == 0) {
-		printf("No problem found.\n");
+		printf("No %sproblem found.\n", json_array_size(findings) > 0 ? "other " : "");
 	} else if (count > max) {
 		printf("\"blixard doctor\" shows %zu more, and what to do.\n", count - max);
 	} else if (!with_remedies) {
@@ -61,15 +79,17 @@ static bool has_fault(const json_t *findings)
 
 VERB(doctor, VERB_CONNECTED)
 {
-	json_t *findings =
-		json_object_get(overview_get(ctx, BLX_DOCTOR_OBSTACLES, NULL), "findings");
+	const json_t *overview = overview_get(ctx, BLX_DOCTOR_OBSTACLES, NULL);
+	json_t *findings = json_object_get(overview, "findings");
 	bool is_well = !has_fault(findings);
 	int rv = EXIT_OK;
 
 	if (ctx->json) {
-		rv = out_json(ctx, json_pack("{s:b, s:O}", "ok", is_well, "findings", findings));
+		rv = out_json(
+			ctx, json_pack("{s:b, s:O, s:O*}", "ok", is_well, "findings", findings,
+				     "recovery", json_object_get(overview, "recovery")));
 	} else {
-		print_findings(findings, SIZE_MAX, true);
+		print_findings(overview, SIZE_MAX, true);
 	}
 	return is_well ? rv : EXIT_FAILED;
 }
@@ -112,7 +132,7 @@ VERB(status, VERB_MEMBER)
 	if (ctx->json) {
 		return out_json(ctx, json_incref(overview));
 	}
-	print_findings(json_object_get(overview, "findings"), SHOWN_MAX, false);
+	print_findings(overview, SHOWN_MAX, false);
 	print_totals(ctx, overview);
 	board_print_rows(stdout, members);
 	status_print_stalls(ctx, overview);

@@ -347,7 +347,8 @@ VERB(svc_data, VERB_MEMBER)
 	if (is_in_vain) {
 		hint(ctx,
 			"blixard: warning: the directory on %s has no stamp, so a start there "
-			"fails; to take it as it is: blixard svc data %s --accept %s",
+			"fails; restore the data there, and only then: blixard svc data %s "
+			"--accept %s",
 			current, name, current);
 	}
 	return show_data(ctx, name, copies, warning);

@@ -30,6 +30,7 @@ ops_sources += files('discovery/dns_opts.c', 'discovery/endpoint_list.c', 'disco
 ops_sources += files('discovery/dns_names.c', 'discovery/draft.c')
 ops_sources += files('doctor/findings_fitness.c', 'doctor/findings_obstacles.c')
 ops_sources += files('apply/program_files.c', 'apply/programs.c', 'apply/run_programs.c', 'doctor/findings_programs.c')
+ops_sources += files('doctor/findings_recovery.c', 'doctor/recovery_data.c', 'apply/run_recovery.c')
 ops_sources += files('doctor/findings_dns.c', 'doctor/findings_job.c')
 if dep_dns.found()
   ops_sources += files('discovery/dns.c', 'discovery/dns_answer.c', 'discovery/dns_cache.c',

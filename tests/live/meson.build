@@ -54,10 +54,10 @@ live_env.set('BLIXARD_HELPER', helper_exe.full_path())
 alone = ['services', 'guard'] + (has_browser ? ['page'] : [])
 foreach name : alone + ['managers', 'overtime', 'doctor_hosts', 'forged', 'drain', 'sandbox',
   'rounds', 'services_sharded', 'channels', 'region_services', 'deploy', 'jobs', 'kinds', 'clone', 'recover_data',
-  'overdue_stop', 'failed_nodes']
+  'overdue_stop', 'failed_nodes', 'restore_list']
   test('live-' + name, find_program(name + '.sh'), env: live_env,
     depends: [blixard_exe, beat, helper_exe],
-    suite: name in ['page', 'managers', 'overtime', 'doctor_hosts', 'failed_nodes'] ? ['live', 'all'] : 'live',
+    suite: name in ['page', 'managers', 'overtime', 'doctor_hosts', 'failed_nodes', 'restore_list'] ? ['live', 'all'] : 'live',
     is_parallel: name not in alone, timeout: 240)
 endforeach
 slow_disk = shared_module('slow-disk', files('rig/slow_disk.c'), dependencies: cc.find_library('dl', required: false))

@@ -66,11 +66,18 @@ b svc define later --data /run/later -- /bin/sleep infinity
 b svc start later
 host_back 1
 host_back 2
-b kv rm /:config/recovered.fence
+advises() { # SERVICE COMMAND
+	[ "$(b status -o json | jq -r --arg name "$1" '.recovery[]? | select(.name == $name) | .command')" = "$2" ]
+}
+until_true 30 advises kept "blixard svc data kept --current n1"
+until_true 30 advises replaced "blixard svc data replaced --accept n2"
+until_true 30 advises undeclared "blixard svc set undeclared --data /run/undeclared"
+b node confirm-off --former
 until_true 30 svc_runs 1 later 'n.'
 svc_runs 1 later n3 || fail "it runs on an empty directory"
 until_true 30 says kept "blixard svc data kept --current NODE"
 b svc data kept --current n1
+advises kept "" || fail "advice that was followed is repeated"
 until_true 30 has_starts 1 kept 2
 
 echo "-- the hosts know the data that was declared or accepted after the backup"
@@ -92,5 +99,6 @@ host_in 1 rm /run/wiped/.blixard-data
 expect 0 "no host has a copy with a stamp" b svc data wiped
 expect 0 "has no stamp, so a start there fails" b svc data wiped --current n1 </dev/null
 until_true 30 says wiped "blixard svc data wiped --accept n1"
+advises wiped "blixard svc data wiped --accept NODE" || fail "the list names a directory without a stamp"
 b svc data wiped --accept n1
 until_true 30 has_starts 1 wiped 2

@@ -64,11 +64,10 @@ static const struct chore {
 } chores[] = {
 	{":nodes", is_awaited, "Services wait until these hosts are members again",
 		"For each that is off for good, run \"blixard node confirm-off NAME\". Before the\n"
-		"last one, switch off or join each host that was added after the backup, and\n"
-		"apply your current site file: it may declare data that the backup does not."},
+		"    last one, switch off or join each host that was added after the backup, and\n"
+		"    apply your current site file: it may declare data that the backup does not."},
 	{":services", lacks_current_copy, "These services wait until you say where their data is",
-		"For each, \"blixard svc data NAME\" prints the command. Name the node that ran it "
-		"last."},
+		"When the hosts have joined, \"blixard status\" compares their copies."},
 	{":clients", NULL,
 		"Clients of other hosts must enroll again, because the members have new keys",
 		"For each, delete its credentials file, and run \"blixard client rm NAME\",\n"

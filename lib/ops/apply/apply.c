@@ -415,8 +415,8 @@ int blx_apply_run(
 	if (taken.prune && apply->desired.rollback != NULL) {
 		return apply_refuse(error, BLX_EINVAL, "a rollback cannot prune");
 	}
-	if ((taken.flags & ~(uint64_t)(BLX_APPLY_RESTART | BLX_APPLY_STOP | BLX_APPLY_RETRY)) !=
-		0) {
+	if ((taken.flags & ~(uint64_t)(BLX_APPLY_RESTART | BLX_APPLY_STOP | BLX_APPLY_RETRY |
+				       BLX_APPLY_JOBS_DONE)) != 0) {
 		return apply_refuse(error, BLX_EINVAL, "flags must be of enum blx_apply_flags");
 	}
 	/* What could not be read is missing, and would be pruned. */

@@ -234,7 +234,6 @@ bool blx__effects_is_same_start(const json_t *awaited, const blx_record *record)
 
 /* ---- all subjects ----------------------------------------------------------------- */
 
-/* A job without a calendar runs once for each definition, unless it takes arguments. */
 static bool job_is_awaited(const struct search *search, const char *name)
 {
 	json_t *given = json_loads(
@@ -242,8 +241,7 @@ static bool job_is_awaited(const struct search *search, const char *name)
 			json_object_get(search->plan->desired->entries[SECTION_JOBS], name),
 			"value"),
 		0, NULL);
-	bool is = given != NULL && blx__field_is(given, "calendar", "") &&
-		  !blx__job_takes_args(given) && !json_is_false(json_object_get(given, "run"));
+	bool is = blx__job_runs_once(given);
 
 	json_decref(given);
 	return is;

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/apply/jobs.h"
 
+#include "core/base/error.h"
 #include "ops/base/json.h"
 
 #include <blixard/blixard.h>
+#include <stdlib.h>
 #include <string.h>
 
 static const json_t *stored_of(const struct stored *stored, int section, const char *name)
@@ -59,6 +61,38 @@ bool blx__job_takes_args(const json_t *definition)
 		}
 	}
 	return false;
+}
+
+bool blx__job_runs_once(const json_t *definition)
+{
+	return definition != NULL && blx__field_is(definition, "calendar", "") &&
+	       !blx__job_takes_args(definition) &&
+	       !json_is_false(json_object_get(definition, "run"));
+}
+
+int blx__job_define_done(blx_txn *txn, const struct stored *stored, const char *name,
+	const char *definition, char **ret_change, blx_error *error)
+{
+	json_t *done = json_loads(definition, 0, NULL);
+	char *text = NULL;
+	int rv;
+
+	if (done != NULL &&
+		(!blx__job_runs_once(done) || json_is_true(json_object_get(done, "suspended")))) {
+		json_decref(done);
+		return blx__job_define(txn, stored, name, definition, ret_change, error);
+	}
+	if (json_object_update_new(
+		    done, json_pack("{s:b, s:[{s:{s:i, s:s, s:s}}]}", "run", false, "past", "run",
+				  "number", 1, "state", "Succeeded", "detail",
+				  "an operator has said that its work is done")) == 0) {
+		text = json_dumps(done, JSON_COMPACT);
+	}
+	rv = text != NULL ? blx__job_define(txn, stored, name, text, ret_change, error)
+			  : blx__error_set(error, BLX_ENOMEM, "out of memory");
+	free(text);
+	json_decref(done);
+	return rv;
 }
 
 const json_t *blx__job_run_of_definition(const json_t *status)

@@ -31,4 +31,12 @@ const json_t *blx__job_run_of_definition(const json_t *status);
 /* Returns whether the run is queued, starts or runs. */
 bool blx__job_run_is_open(const json_t *run);
 
+/* Returns whether the job runs once for each definition: it has no calendar, takes no arguments,
+ * and is not rolled back. definition may be NULL. */
+bool blx__job_runs_once(const json_t *definition);
+
+/* Like blx__job_define(). If the job would get a run by that, it gets a success instead. */
+int blx__job_define_done(blx_txn *txn, const struct stored *stored, const char *name,
+	const char *definition, char **ret_change, blx_error *error);
+
 #endif

@@ -69,7 +69,8 @@ static int record_add(const struct plan *plan, blx_txn *txn, struct step *step,
 	int rv = blx__section_has_copies(step->section) ? blx_txn_define_deployment(txn, step->name,
 								  definition, &opts, &text, error)
 		 : blx__section_has_jobs(step->section)
-			 ? blx__job_define(txn, plan->stored, step->name, definition, &text, error)
+			 ? (plan->jobs_done ? blx__job_define_done : blx__job_define)(
+				   txn, plan->stored, step->name, definition, &text, error)
 			 : blx_txn_define(txn, step->section->record, step->name, definition, &opts,
 				   &text, error);
 

@@ -27,6 +27,7 @@ struct plan {
 	struct stored *stored;
 	bool prunes;
 	bool may_stop;   /* what runs and is to be pruned counts as stopped, also in stored */
+	bool jobs_done;  /* BLX_APPLY_JOBS_DONE */
 	bool is_sharded; /* services and VMs are, so no transaction can count them */
 	bool is_uncounted[SECTIONS]; /* the client may not read the directory itself */
 

@@ -96,6 +96,7 @@ static int run_plan(struct run *run)
 	run->plan = (struct plan){.desired = run->desired,
 		.stored = &run->stored,
 		.prunes = run->opts.prune != 0,
+		.jobs_done = (run->opts.flags & BLX_APPLY_JOBS_DONE) != 0,
 		.may_stop = (run->opts.flags & BLX_APPLY_STOP) != 0 && run->stopped == NULL};
 	rv = run_read(run);
 	if (rv == 0 && run->client != NULL) {
@@ -319,6 +320,10 @@ static int run_attempt(struct run *run)
 			"most %d guards and writes, and %d bytes of records",
 			run->plan.count, batches, BLX_TXN_OPS_MAX, BLX_TXN_RECORDS_MAX);
 	}
+	rv = run->opts.dry_run ? 0 : blx__run_refuse_repeated_jobs(run);
+	if (rv != 0) {
+		return rv;
+	}
 	/* Nothing is stopped for a plan that the members would refuse. */
 	if (batches > 1 || (batches == 1 && (run->opts.dry_run || has_stops))) {
 		rv = blx__run_check(run, run->error);
@@ -360,6 +365,9 @@ static int run_follow_up(struct run *run, int code)
 	}
 	rv = rv != 0 || code != 0 ? rv : blx__run_await_programs(run);
 	rv = rv != 0 ? rv : blx__run_find_obstacles(run);
+	if (rv == 0 && run->opts.dry_run) {
+		blx__run_note_repeated_jobs(run);
+	}
 	/* Before the restarts, which a failed job would make the hosts refuse. */
 	rv = rv != 0 || code != 0 ? rv : blx__run_retry_jobs(run);
 	if (rv == 0 && (run->opts.flags & BLX_APPLY_RESTART) != 0) {

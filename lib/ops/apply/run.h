@@ -103,6 +103,15 @@ int blx__run_restart_pending(struct run *run);
  * lists them. Returns 0, or a code and run->error. */
 int blx__run_retry_jobs(struct run *run);
 
+/* Returns whether the plan changes the job so that it is due, if it runs once for a definition. */
+bool blx__run_redefines_job(const struct run *run, const char *name);
+
+/* Refuses a plan that runs jobs which the cluster before a recovery may have run, unless a flag
+ * says what to do. Returns 0, or a code and run->error. */
+int blx__run_refuse_repeated_jobs(struct run *run);
+/* Names them in run->notes instead. */
+void blx__run_note_repeated_jobs(struct run *run);
+
 /* Reports the obstacles of the entries, whether they change or not, as warnings or as run->notes.
  * Sets run->unlisted and run->unasked, and gives a pending restart its "obstacle". Returns 0, or
  * BLX_ECANCELED and run->error. */

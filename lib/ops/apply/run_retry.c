@@ -65,7 +65,7 @@ static bool is_field_of_job(const char *field)
 }
 
 /* A change that queues a run is that try already, however soon the run fails. */
-static bool gets_run_from_plan(const struct run *run, const char *name)
+bool blx__run_redefines_job(const struct run *run, const char *name)
 {
 	const struct plan *plan = &run->plan;
 	const json_t *change =
@@ -116,7 +116,7 @@ int blx__run_retry_jobs(struct run *run)
 		const char *name = blx__field_string(item, "name");
 		blx_error why = BLX_ERROR_INIT;
 
-		if (blx__field_is(item, "kind", "job") && !gets_run_from_plan(run, name) &&
+		if (blx__field_is(item, "kind", "job") && !blx__run_redefines_job(run, name) &&
 			follow_job(run, name, &why) != 0) {
 			return blx__error_set_write(run->error, why.code, BLX_OUTCOME_NONE,
 				"job %s is not retried: %.400s", name, why.message);

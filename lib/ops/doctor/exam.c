@@ -194,6 +194,7 @@ static const struct {
 	[JOB] = {"job", "See \"blixard job status NAME\", and \"blixard job logs NAME\"."},
 	[DNS_NAME] = {"dns-name", "If clients find it by DNS, define it under a name of its own, "
 				  "of letters, digits and \"-\"."},
+	[RECOVERY] = {"recovery", "See \"blixard kv get /:config/recovered.fence\"."},
 	[SERVICE] = {"service", "See \"blixard svc status NAME\", and \"blixard logs NAME\"."},
 	[PLACE] = {"place", "Make room or add a node. \"blixard node ls\" shows what is free, and "
 			    "\"blixard svc show NAME\" what it needs."},
@@ -500,6 +501,23 @@ void blx__exam_add(
 	va_end(args);
 	exam->about = (struct subject){0};
 	exam->failed = json_array_insert_new(exam->list, at, finding) != 0 || exam->failed;
+	exam->last = exam->failed ? NULL : finding;
+}
+
+void blx__exam_set_remedy(struct exam *exam, json_t *remedy)
+{
+	exam->failed = json_object_set_new(exam->last, "remedy", remedy) != 0 || exam->failed;
+}
+
+void blx__exam_await(struct exam *exam, const char *kind, const char *name, json_t *command)
+{
+	if (json_object_get(exam->survey, "recovery") == NULL) {
+		json_decref(command);
+	} else if (json_object_set_new(exam->last, "awaited",
+			   json_pack("{s:s, s:o, s:o*}", "kind", kind, "name",
+				   blx__json_escaped(name), "command", command)) != 0) {
+		exam->failed = true;
+	}
 }
 
 enum check blx__exam_input(struct exam *exam, const char *source)

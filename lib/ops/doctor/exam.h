@@ -76,6 +76,7 @@ enum check {
 	NODE_DEGRADED,
 	NODE_PROBATION,
 	NODE_GONE,
+	RECOVERY,
 	SERVICE,
 	JOB,
 	DNS_NAME,
@@ -175,6 +176,7 @@ struct exam {
 	struct subject scope; /* of all findings, while a loop checks one record */
 	struct subject about; /* of the next finding only; it comes first */
 	json_t *list;
+	json_t *last; /* the finding that was added last; borrowed from the list */
 	size_t criticals;
 	bool failed;
 };
@@ -189,5 +191,12 @@ enum check blx__exam_input(struct exam *exam, const char *source);
 /* Adds a finding with the name and the remedy of its check. The critical ones come first. */
 __attribute__((format(printf, 4, 5))) void blx__exam_add(
 	struct exam *exam, enum severity severity, enum check check, const char *format, ...);
+
+/* Replaces the remedy of the last finding, and takes the value. */
+void blx__exam_set_remedy(struct exam *exam, json_t *remedy);
+
+/* If the cluster was recovered, puts the last finding on the list of what is left to do, as
+ * "awaited" of docs/schema/common.json. Takes the command, which may be NULL. */
+void blx__exam_await(struct exam *exam, const char *kind, const char *name, json_t *command);
 
 #endif

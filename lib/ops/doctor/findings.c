@@ -35,6 +35,7 @@
 #include "ops/doctor/runners.h"
 #include "ops/doctor/survey.h"
 #include "core/base/c_locale.h"
+#include "ops/doctor/findings_recovery.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -580,6 +581,9 @@ static void check_member(struct exam *exam, const char *name, const json_t *scra
 
 static void check_node(struct exam *exam, const char *name, const json_t *node)
 {
+	if (blx__findings_cover_node(exam, name, node)) {
+		return;
+	}
 	if (json_is_true(json_object_get(node, "gone"))) {
 		blx__exam_add(exam, WARNING, NODE_GONE,
 			"the node %s belongs to a member that was removed, or replaced by a "
@@ -740,6 +744,7 @@ json_t *blx__findings_of(const json_t *survey)
 		check_each(&exam, "metrics", check_member);
 		blx__findings_check_hosts(&exam);
 		blx__findings_check_lists(&exam);
+		blx__findings_check_recovery(&exam);
 		blx__findings_check_programs(&exam);
 		blx__findings_check_rights(&exam);
 		check_each(&exam, "nodes", check_node);

@@ -2,6 +2,7 @@
 #include "ops/doctor/findings_job.h"
 
 #include "ops/base/json.h"
+#include "ops/doctor/findings_recovery.h"
 
 #include <blixard/record.h>
 #include <stdio.h>
@@ -76,10 +77,17 @@ static void check_job(struct exam *exam, const json_t *job)
 	blx__exam_add(exam, WARNING, JOB, "run %.0f of the job %s is %s%s%s%s%s",
 		blx__field_number(run, "number"), name, blx__field_string(run, "state"),
 		node[0] != '\0' ? " on " : "", node, detail[0] != '\0' ? ": " : "", detail);
-	if (!exam->failed) { /* a warning is the last finding */
-		exam->failed = json_object_set_new(
-				       json_array_get(exam->list, json_array_size(exam->list) - 1),
-				       "remedy", remedy_of(name, run)) != 0;
+	blx__exam_set_remedy(exam, remedy_of(name, run));
+	/* The tokens of the former cluster are below the revision of the recovery. */
+	if (blx__field_is(run, "state", "Lost") &&
+		blx__field_number(run, "token") < blx__survey_recovery_revision(exam->survey)) {
+		char word[EXAM_WORD_SIZE];
+
+		blx__exam_await(exam, "job", name,
+			json_sprintf("blixard job run %s --wait%s", blx__exam_word(name, word),
+				json_array_size(json_object_get(run, "args")) > 0
+					? " -- ARGUMENT..."
+					: ""));
 	}
 }
 

@@ -2,6 +2,7 @@
 #include "ops/doctor/findings_obstacles.h"
 
 #include "ops/base/json.h"
+#include "ops/doctor/findings_recovery.h"
 
 #include <blixard/blixard.h>
 
@@ -37,6 +38,7 @@ static void check_key(struct exam *exam, const char *node, const char *name, jso
 			"start "
 			"there",
 			node, name);
+		blx__findings_await_key(exam, node);
 	}
 }
 

@@ -55,6 +55,7 @@ static void check_row(struct exam *exam, const char *node, const json_t *row, js
 		blx__exam_add(exam, CRITICAL, PROGRAM_LOST,
 			"no node has the program of %s (sha256 %s...); %s says: %s", name, id, node,
 			cause);
+		blx__exam_await(exam, "program", name, json_string("blixard apply FILE"));
 	}
 }
 

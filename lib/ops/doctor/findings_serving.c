@@ -4,6 +4,7 @@
 #include "ops/base/json.h"
 #include "ops/doctor/findings_disks.h"
 #include "ops/doctor/findings_units.h"
+#include "ops/doctor/findings_recovery.h"
 
 /* data/prometheus/alerts.yml has the same limit. */
 #define FAILURES_MAX 2
@@ -72,8 +73,10 @@ static void report_down(struct exam *exam, const char *name, const json_t *servi
 		return; /* blx__findings_check_definition() names the cause */
 	}
 	if (blx__field_is(service, "reason", "NoData")) {
-		blx__exam_add(
-			exam, CRITICAL, DATA_WAITS, "the service %s does not run: %s", name, cause);
+		if (!blx__findings_await(exam, "data", name)) {
+			blx__exam_add(exam, CRITICAL, DATA_WAITS, "the service %s does not run: %s",
+				name, cause);
+		}
 	} else if (is_own_report && blx__field_is(service, "reason", "GuestPaused")) {
 		blx__exam_add(exam, CRITICAL, PAUSED, "the VM %s on %s: %s", name, node, cause);
 	} else if (is_own_report && blx__field_is(service, "readiness", "NotReady")) {

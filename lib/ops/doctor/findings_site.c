@@ -4,6 +4,7 @@
 #include "ops/base/json.h"
 #include "ops/doctor/findings_serving.h"
 #include "ops/doctor/summary.h"
+#include "ops/doctor/findings_recovery.h"
 
 #include <stdint.h>
 
@@ -63,6 +64,7 @@ void blx__findings_check_lacks(struct exam *exam, const char *node, const json_t
 				"%s has no key for secrets, so services such as %s cannot start "
 				"there",
 				node, name);
+			blx__findings_await_key(exam, node);
 		}
 		if (json_is_true(json_object_get(lacks, "lacks_interface"))) {
 			exam->about.name = name;

@@ -13,6 +13,7 @@ static bool is(const json_t *object, const char *key, const char *text)
 void blx__findings_check_stay(struct exam *exam, const char *name, const json_t *service)
 {
 	const char *node = blx__field_string(service, "seen_node");
+	char word[EXAM_WORD_SIZE];
 
 	if (is(service, "waiver", "Untraced")) {
 		blx__exam_add(exam, is(service, "wanted", "Running") ? CRITICAL : WARNING, UNTRACED,
@@ -20,6 +21,8 @@ void blx__findings_check_stay(struct exam *exam, const char *name, const json_t 
 			"may "
 			"still run it",
 			name);
+		blx__exam_await(exam, "service", name,
+			json_sprintf("blixard svc confirm-stopped %s", blx__exam_word(name, word)));
 	} else if (is(service, "reason", "NodeSilent") && !is(service, "waiver", "HostOff")) {
 		exam->about.node = node;
 		blx__exam_add(exam, CRITICAL, STAY,

@@ -5,6 +5,7 @@
 #include "ops/doctor/scrape.h"
 #include "ops/doctor/summary.h"
 #include "ops/doctor/survey.h"
+#include "ops/doctor/findings_recovery.h"
 
 #include <string.h>
 
@@ -141,6 +142,7 @@ json_t *blx__overview_of(const json_t *survey)
 	for (i = 0; i < sizeof copied / sizeof copied[0]; i++) {
 		(void)json_object_set(root, copied[i], json_object_get(status, copied[i]));
 	}
+	blx__overview_add_recovery(root);
 	add_sharded(root, survey, "keys");
 	add_sharded(root, survey, "bytes");
 	return root;

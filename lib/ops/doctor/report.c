@@ -7,6 +7,7 @@
 #include "ops/doctor/findings_obstacles.h"
 #include "ops/doctor/overview.h"
 #include "ops/doctor/survey.h"
+#include "ops/doctor/findings_recovery.h"
 
 #include <blixard/doctor.h>
 #include <stdlib.h>
@@ -76,9 +77,14 @@ int blx_doctor_run(
 	}
 	if ((how.flags & BLX_DOCTOR_UNIT_FILES) != 0) {
 		blx__survey_add_units(client, survey);
+		blx__survey_add_recovered_data(client, survey);
 	}
 	if ((how.flags & BLX_DOCTOR_OBSTACLES) != 0) {
 		blx__survey_add_rights(client, survey);
+	}
+	/* Only these tell that a host has another key for secrets than the backup needs. */
+	if ((how.flags & BLX_DOCTOR_OBSTACLES) != 0 ||
+		((how.flags & BLX_DOCTOR_UNIT_FILES) != 0 && blx__survey_is_recovering(survey))) {
 		blx__survey_add_obstacles(client, survey);
 	}
 	*ret_report = create_report(survey);

@@ -7,6 +7,7 @@
 #include "ops/doctor/confined.h"
 #include "ops/doctor/findings_record.h"
 #include "ops/doctor/findings_modules.h"
+#include "ops/doctor/findings_recovery.h"
 #include "ops/doctor/scrape.h"
 #include "ops/base/status.h"
 #include "ops/doctor/sieve.h"
@@ -417,6 +418,7 @@ int blx__survey_take_brief(blx_client *client, uint32_t timeout_ms, summary_page
 	add_settings(client, survey);
 	add_shards(client, survey);
 	add_region(client, survey);
+	blx__survey_add_recovery(client, survey);
 	*ret_survey = survey;
 	return 0;
 }

@@ -23,6 +23,7 @@
  *	deployments    by name: of blx_deployment_status(), only those that may be in trouble
  *	shards         of blx_shard_status(), if the cluster has shards
  *	region         of blx_region_status(), if the cluster has had a role among regions
+ *	recovery       if the cluster was recovered: findings_recovery.h
  *	host_lease_ms  the setting
  *	units          after blx__survey_add_units(); by node, then by service: EXAMINER_FUNCTION
  *	reports        by node: its report at /:units

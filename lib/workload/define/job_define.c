@@ -304,13 +304,17 @@ static int restore_success(struct blx__edit *edit, struct blx__job *job, blx_err
 		!find_success(past, job, definition, &success, &digest)) {
 		return rv;
 	}
+	if (success.ended_at == 0) { /* the caller only knows that it has succeeded */
+		success.due_at = success.started_at = success.ended_at = blx__wall_ns();
+	}
 	run = blx__job_queue(job, BLX__RUN_BY_DEFINITION, success.due_at);
 	run->state = BLX__RUN_SUCCEEDED;
 	run->started_at = success.started_at;
 	run->ended_at = success.ended_at;
 	blx__job_set_digest(job, run, digest);
 	memcpy(run->node, success.node, sizeof run->node);
-	(void)snprintf(run->detail, sizeof run->detail, "a rollback has restored this run");
+	(void)snprintf(run->detail, sizeof run->detail, "%s",
+		success.detail[0] != '\0' ? success.detail : "a rollback has restored this run");
 	job->succeeded_at = run->ended_at > job->succeeded_at ? run->ended_at : job->succeeded_at;
 	return 0;
 }

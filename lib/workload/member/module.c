@@ -13,8 +13,10 @@
 #include "workload/member/host.h"
 #include "store/request/op.h"
 
+#include <blixard/stay.h>
 #include <jansson.h>
 #include <stdio.h>
+#include <string.h>
 
 static struct blx__migration_module *migration_of(struct blx__module *module)
 {
@@ -67,16 +69,26 @@ static json_t *wait_json(const struct blx__service_wait *wait)
 	return root;
 }
 
+static int explain_wait(struct blx__reconcile *reconcile, const char *name, json_t **ret_root)
+{
+	struct blx__service_wait wait;
+	int rv = blx__reconcile_explain(reconcile, name, &wait);
+
+	if (rv == BLX_ENOENT && strcmp(name, BLX_FORMER_HOSTS) == 0) {
+		return blx__reconcile_explain_recovery(reconcile, ret_root);
+	}
+	*ret_root = rv == 0 ? wait_json(&wait) : NULL;
+	return rv;
+}
+
 static void answer_service_wait(struct blx__module *module, struct blx__request *request)
 {
 	struct blx__reader reader = blx__reader_of(request->body, request->body_len);
 	BLX__CLEANUP_FREE char *name = blx__get_text(&reader, BLX_NAME_SIZE - 1);
 	BLX__CLEANUP_FREE char *text = NULL;
-	struct blx__service_wait wait;
-	json_t *root;
+	json_t *root = NULL;
 	int rv = name != NULL && blx__reader_done(&reader)
-			 ? blx__reconcile_explain(
-				   &migration_of(module)->overseer.reconcile, name, &wait)
+			 ? explain_wait(&migration_of(module)->overseer.reconcile, name, &root)
 			 : BLX_EINVAL;
 
 	if (rv != 0) {
@@ -84,7 +96,6 @@ static void answer_service_wait(struct blx__module *module, struct blx__request 
 			request, rv, "ask what a service waits for: %s", blx_strerror(rv));
 		return;
 	}
-	root = wait_json(&wait);
 	text = blx__json_text(root, JSON_COMPACT);
 	json_decref(root);
 	blx__request_finish_text(request, text);

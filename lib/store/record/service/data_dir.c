@@ -266,7 +266,7 @@ void blx__data_explain(const struct blx__data_claim *claim, const struct blx__da
 		(void)snprintf(remedy, sizeof remedy, "; %s: blixard svc data %.63s --accept %.63s",
 			refusal == BLX__DATA_PARTIAL ? "stop the service, restore a backup there, "
 						       "delete " BLX__STAMP_FILE ", and run"
-						     : "bring the data there, or take it as it is",
+						     : "restore the data there, and only then",
 			claim->service, claim->node);
 	} else if (claim->kind == BLX__DATA_DRBD) {
 		/* A mount by hand would need a promotion by hand. */
