@@ -80,11 +80,24 @@ void sim_datasets_restored(struct sim_datasets *all, unsigned awaited)
 				     !sim_dataset_is_declared(set);
 		set->is_first |= sim_dataset_is_declared(set) && stamp->id == 0;
 		set->may_need_operator |= !has_known_stamp(set) || find_witnesses(set) != 0;
-		set->is_traced = (find_witnesses(set) & awaited) != 0;
+		set->witnesses = find_witnesses(set);
+		set->is_traced = (set->witnesses & awaited) != 0;
 		set->backed_up = set->kind == BLX__DATA_SHARED && !set->is_traced
 					 ? find_backed_up(set)
 					 : NULL;
 		set->awaits_name = set->kind != BLX__DATA_SHARED && has_known_stamp(set);
+	}
+}
+
+void sim_datasets_trace(struct sim_datasets *all, unsigned awaited)
+{
+	for (unsigned i = 0; i < SIM_DATASETS; i++) {
+		struct sim_dataset *set = &all->list[i];
+
+		if ((set->witnesses & awaited) != 0) {
+			set->is_traced = true;
+			set->backed_up = NULL;
+		}
 	}
 }
 

@@ -101,6 +101,7 @@ struct sim_dataset {
 	/* After a restore from a backup. */
 	bool awaits_name;   /* the operator is to call the writer's copy current */
 	bool is_undeclared; /* the backup has the service without its data */
+	unsigned witnesses; /* a bit for each host that has stamped other data since the backup */
 	bool is_traced;     /* an awaited host has stamped data that the backup does not know */
 	/* Borrowed; the shared directory of the backup's stamp, until the next start. NULL: none,
 	 * or a host can tell that it was given up. */
@@ -220,6 +221,8 @@ void sim_dataset_touch(struct sim_dataset *set, const struct fake_dir *dir);
 /* The judges have seen the records of the backup. awaited: a bit for each host that it knows, and
  * that will join. */
 void sim_datasets_restored(struct sim_datasets *all, unsigned awaited);
+/* The restored cluster now awaits these hosts. */
+void sim_datasets_trace(struct sim_datasets *all, unsigned awaited);
 
 /* A host takes the place of another one, or its own, with this image of the local directory.
  * Returns whether its node loses writes. */

@@ -145,6 +145,76 @@ static void record_keep(struct blx__tree **records, const struct blx__item *item
 	INVARIANT(blx__tree_put(records, copy) == 0);
 }
 
+/* Decodes the record of a node. NULL: no host of the new cluster has that name. */
+static const struct sim_member *host_of_node(const struct sim_disaster *disaster,
+	const struct blx__item *item, struct blx__host *ret_node)
+{
+	const struct sim_cluster *cluster = disaster->guest.cluster;
+	char name[BLX_NAME_SIZE];
+
+	(void)snprintf(name, sizeof name, "%.*s", (int)(item->key_len - sizeof ":nodes"),
+		(const char *)blx__item_key(item) + sizeof ":nodes");
+	INVARIANT(blx__record_decode(blx__record_of(BLX_RECORD_HOST), blx__item_value(item),
+			  item->value_len, ret_node, NULL) == 0);
+	for (unsigned i = 0; i < cluster->count; i++) {
+		if ((disaster->hosts >> i & 1) != 0 &&
+			strcmp(cluster->members[i].name, name) == 0) {
+			return &cluster->members[i];
+		}
+	}
+	return NULL;
+}
+
+/* A host that the backup lacks is awaited too, if it has its node before the first service goes
+ * ahead. The leader of a shard group needs a moment to learn of it. */
+static void close_arrivals(struct sim_disaster *disaster)
+{
+	struct sim_cluster *cluster = disaster->guest.cluster;
+
+	disaster->is_closed = true;
+	for (unsigned i = 0; i < cluster->count; i++) {
+		if (disaster->claimed_ns[i] != 0 &&
+			disaster->claimed_ns[i] + SIM_S <= cluster->world->now_ns) {
+			disaster->awaited |= 1U << i;
+		}
+	}
+	sim_datasets_trace(cluster->copies.datasets, disaster->awaited);
+}
+
+static void see_arrival(struct sim_disaster *disaster, const struct blx__item *item)
+{
+	static struct blx__host node;
+	const struct sim_member *host = host_of_node(disaster, item, &node);
+
+	if (host != NULL && disaster->claimed_ns[host->number] == 0 && node.member != 0 &&
+		!node.gone && node.lease != 0) {
+		disaster->claimed_ns[host->number] = world_of(disaster)->now_ns;
+	}
+}
+
+static bool is_given_away(const struct blx__item *item)
+{
+	static struct blx__service service;
+
+	INVARIANT(blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
+			  item->value_len, &service, NULL) == 0);
+	return service.owner[0] != '\0' && service.copy_digest == 0;
+}
+
+static void see_new_cluster(struct sim_disaster *disaster, const struct blx__change *change)
+{
+	const struct blx__item *item = change->new_item;
+
+	if (item == NULL ? blx__item_begins(
+				   change->old_item, BLX__RECOVER_FENCE_KEY, BLX__RECOVER_FENCE_LEN)
+			 : blx__item_begins(item, ":services", sizeof ":services") &&
+				   is_given_away(item)) {
+		close_arrivals(disaster);
+	} else if (blx__item_begins(item, ":nodes", sizeof ":nodes")) {
+		see_arrival(disaster, item);
+	}
+}
+
 void sim_disaster_see(struct sim_disaster *disaster, const struct blx__change *change)
 {
 	const struct blx__item *item =
@@ -152,6 +222,10 @@ void sim_disaster_see(struct sim_disaster *disaster, const struct blx__change *c
 	struct sim_owner *owner;
 	bool is_found;
 
+	if (disaster->guest.cluster != NULL && disaster->guest.cluster->restored_ns != 0 &&
+		!disaster->is_closed) {
+		see_new_cluster(disaster, change);
+	}
 	if (disaster->records == NULL || !blx__key_is_system(blx__item_key(item), item->key_len)) {
 		return;
 	}
@@ -194,18 +268,10 @@ static void see_restored_service(struct sim_disaster *disaster, const struct blx
 static void see_restored_node(struct sim_disaster *disaster, const struct blx__item *item)
 {
 	static struct blx__host node;
-	const struct sim_cluster *cluster = disaster->guest.cluster;
-	char name[BLX_NAME_SIZE];
+	const struct sim_member *host = host_of_node(disaster, item, &node);
 
-	(void)snprintf(name, sizeof name, "%.*s", (int)(item->key_len - sizeof ":nodes"),
-		(const char *)blx__item_key(item) + sizeof ":nodes");
-	INVARIANT(blx__record_decode(blx__record_of(BLX_RECORD_HOST), blx__item_value(item),
-			  item->value_len, &node, NULL) == 0);
-	for (unsigned i = 0; i < cluster->count; i++) {
-		if (node.member != 0 && !node.evicted &&
-			strcmp(cluster->members[i].name, name) == 0) {
-			disaster->awaited |= disaster->hosts & 1U << i;
-		}
+	if (host != NULL && node.member != 0) {
+		disaster->awaited |= 1U << host->number;
 	}
 }
 
@@ -403,7 +469,7 @@ static bool has_cleaned_up(const struct sim_disaster *disaster, const struct sim
 	       cluster->world->now_ns > sim_later_ns(joined_ns, leased_ns) + CLEANUP_NS;
 }
 
-/* SIM_EXCUSE_UNKNOWN_COPY, only for a host that the backup does not know. The old copy ends here,
+/* SIM_EXCUSE_UNKNOWN_COPY, only for a host that is not awaited. The old copy ends here,
  * so that all judges go on. */
 static void on_start(const struct sim_message *start, void *data)
 {
@@ -587,6 +653,32 @@ static bool misses_no_host(struct sim_disaster *disaster)
 	return leader != NULL;
 }
 
+static bool have_all_nodes(struct sim_disaster *disaster)
+{
+	for (unsigned i = 0; !disaster->is_closed && i < SIM_HOSTS_MAX; i++) {
+		if ((disaster->hosts >> i & 1) != 0 && disaster->claimed_ns[i] == 0) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* The rest of "blixard node confirm-off --former": each old host is off, or has joined. */
+static void confirm_former_hosts(struct sim_disaster *disaster)
+{
+	struct sim_cluster *cluster = disaster->guest.cluster;
+
+	if (!await(disaster, have_all_nodes, "a host does not get its node")) {
+		return;
+	}
+	sim_scenario_pass(cluster->world, SIM_S);
+	if (!disaster->is_closed) {
+		write_key(disaster, BLX__RECOVER_FENCE_KEY, BLX__RECOVER_FENCE_LEN,
+			BLX__RESTORE_CONFIRMED_TEXT);
+		cluster->scenario_counts[SIM_RESTORES_CONFIRMED]++;
+	}
+}
+
 /* A shutdown that the faults have begun would end a member of the new cluster. */
 static bool has_no_shutdown(struct sim_disaster *disaster)
 {
@@ -627,10 +719,11 @@ void sim_disaster_run(struct sim_disaster *disaster)
 		return;
 	}
 	hosts_join(disaster, left, is_blackout);
-	if (is_blackout) {
+	if (is_blackout && cluster->plan->seed % 2 == 0) {
 		write_key(disaster, BLX__RECOVER_FENCE_KEY, BLX__RECOVER_FENCE_LEN, NULL);
-	} else {
-		(void)await(disaster, misses_no_host, "a host cannot be confirmed to be off");
+	} else if (await(disaster, misses_no_host, "a host cannot be confirmed to be off") &&
+		   (is_blackout || cluster->plan->seed % 3 == 0)) {
+		confirm_former_hosts(disaster);
 	}
 	cluster->are_guests_paused = false;
 	cluster->scenario_counts[SIM_RESTORES]++;

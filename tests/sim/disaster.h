@@ -3,7 +3,8 @@
  * An operator who saves one backup among the faults. When these end, the cluster is lost, and the
  * operator restores it as docs/operate/recovery.md says: one host recovers, and the others join,
  * some only after the old leases have ended. The hosts keep their units and their data. The
- * operator confirms that the other hosts of the backup are off.
+ * operator confirms that the other hosts of the backup are off, and sometimes that all former hosts
+ * are.
  *
  * The judges stay on. They see each record of the old cluster go, and each restored one come.
  * The rest of the run happens in the new cluster.
@@ -27,9 +28,11 @@ struct sim_disaster {
 	bool is_busy_backup;       /* a service wrote its data when the backup began */
 	struct blx__tree *records; /* owned; the system's, as the judges have seen them */
 
-	unsigned hosts;                    /* a bit for each host of the new cluster */
-	uint64_t joined_ns[SIM_HOSTS_MAX]; /* 0: not yet */
-	unsigned awaited;                  /* a bit for each of them that the backup knows */
+	unsigned hosts;                     /* a bit for each host of the new cluster */
+	uint64_t joined_ns[SIM_HOSTS_MAX];  /* 0: not yet */
+	uint64_t claimed_ns[SIM_HOSTS_MAX]; /* of its node; likewise */
+	bool is_closed;   /* a service has gone ahead, so the cluster awaits no further host */
+	unsigned awaited; /* a bit for each host that the backup knows, or that came before that */
 	/* By host, a bit for each unit that the old cluster has left running in another way than
 	 * the backup says: it stays, it is shared, or it is exclusive. */
 	unsigned unknown[SIM_HOSTS_MAX];

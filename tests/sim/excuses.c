@@ -131,15 +131,13 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 
 	/* Of the judges of copies and of data. scenarios.h counts each case. */
 	[SIM_EXCUSE_UNKNOWN_COPY] = {"unknown-copy", 0, "operate/recovery.md#restore", SETUP, 10,
-		"a host that has joined after the backup, and has no lease of the restored "
-		"cluster, "
-		"runs a unit in another way than the backup says",
+		"a host was added after the backup, runs a unit in another way than the backup "
+		"says, and has not joined the restored cluster when its services go ahead",
 		"the restored cluster starts a second copy"},
 	[SIM_EXCUSE_UNKNOWN_DATA] = {"unknown-data", 0,
 		"operate/data.md#after-a-recovery-or-a-promotion", SETUP, 0,
 		"the backup has the service without its data, and each host that has stamped that "
-		"data "
-		"is lost, or has joined after the backup",
+		"data is lost, or was added after the backup and has not joined in time",
 		"the service starts by itself, on a directory that lacks acknowledged writes"},
 	[SIM_EXCUSE_CLONE_STAYS] = {"clone-stays", 0, "operate/recovery.md#a-cloned-host", SETUP, 0,
 		"the replaced machine still runs a unit that stays",

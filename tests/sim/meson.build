@@ -226,6 +226,7 @@ foreach name, kind : {
     'liveness': [['--liveness=any'], 1, [2, 1, 200, 6]],
     'liveness-groups': [['--groups', '--liveness=any'], 1, [1, 1, 60, 2]],
     'liveness-site': [['--site', '--liveness=any'], 1, [1, 1, 60, 2]],
+    'liveness-restore': [['--site', '--scenario=restore', '--liveness=any'], 1, [1, 1, 20, 1]],
     'liveness-vms': [['--vms', '--liveness=any'], 1, [1, 1, 60, 2]],
     # A rolling upgrade to a later version of the formats, with ways back while one member is old.
     'upgrade': [['--upgrade'], 1, [20, 15, 400, 2]],

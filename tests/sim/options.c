@@ -424,7 +424,8 @@ bool sim_options_allow_scenario(const struct wanted *wanted)
 {
 	return wanted->site && !wanted->no_data && sim_mutations_allow_data() &&
 	       !(wanted->rules || wanted->grow || wanted->autopilot || wanted->restores ||
-		       wanted->colocation || wanted->liveness);
+		       wanted->colocation) &&
+	       (!wanted->liveness || wanted->scenario == SIM_SCENARIO_RESTORE);
 }
 
 /* Returns why these options do not go together; NULL: they do. */
@@ -451,7 +452,7 @@ static const char *conflict_of(const struct wanted *wanted)
 	if ((wanted->scenario != SIM_SCENARIO_NONE || wanted->must_reach) &&
 		!sim_options_allow_scenario(wanted)) {
 		return "--scenario and --reach need --site with data, and go with no other kind of "
-		       "run but --groups and --far";
+		       "run but --groups and --far; restore also with --liveness";
 	}
 	if (wanted->liveness &&
 		(wanted->regions || wanted->upkeep || wanted->grow || wanted->upgrade ||

@@ -21,6 +21,7 @@ static const struct {
 	[SIM_RESTORES] = {"restores from a backup", SIM_SCENARIO_RESTORE},
 	[SIM_RESTORES_BUSY] = {"taken while data was written", SIM_SCENARIO_RESTORE},
 	[SIM_RESTORES_LATE] = {"with a join after the old leases", SIM_SCENARIO_RESTORE},
+	[SIM_RESTORES_CONFIRMED] = {"with all former hosts confirmed off", SIM_SCENARIO_RESTORE},
 	[SIM_RESTORES_NAMED] = {"starts on a copy named current", SIM_SCENARIO_RESTORE},
 	[SIM_CLONES_BESIDE] = {"clones beside the original", SIM_SCENARIO_CLONE},
 	[SIM_CLONES_INSTEAD] = {"clones in its place", SIM_SCENARIO_CLONE},

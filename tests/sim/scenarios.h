@@ -20,9 +20,10 @@
 
 enum sim_scenario_counter {
 	SIM_RESTORES,
-	SIM_RESTORES_BUSY,  /* from a backup that was taken while a service wrote its data */
-	SIM_RESTORES_LATE,  /* a host joined only after the old leases had ended */
-	SIM_RESTORES_NAMED, /* starts on a copy that the operator has called current */
+	SIM_RESTORES_BUSY,      /* from a backup that was taken while a service wrote its data */
+	SIM_RESTORES_LATE,      /* a host joined only after the old leases had ended */
+	SIM_RESTORES_CONFIRMED, /* the operator has ended the wait for these */
+	SIM_RESTORES_NAMED,     /* starts on a copy that the operator has called current */
 	SIM_CLONES_BESIDE,
 	SIM_CLONES_INSTEAD,
 	SIM_CLONES_UNDONE, /* the original has returned */
