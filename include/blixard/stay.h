@@ -49,7 +49,7 @@ BLX_API int blx_host_set_maintenance(
  * fail over, and a restored cluster stops waiting for it. The host may boot again when the call has
  * returned. If it is only cut off, services run twice.
  *
- * BLX_FORMER_HOSTS confirms that each host of the former cluster is off, was installed anew, or has
+ * BLX_FORMER_HOSTS confirms that each host of the former cluster is off, was reinstalled, or has
  * joined this one. The cluster then waits only for the reports of its own hosts: not for the old
  * leases, and for no blx_service_confirm_stopped().
  *

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# A site is restored on hosts that were installed anew, each with a package's empty database. The test
+# A site is restored on hosts that were reinstalled, each with a package's empty database. The test
 # does only what the list in "blixard status" says, and the list gets shorter each time.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/lib.sh"
@@ -45,7 +45,7 @@ describe 2
 b apply "$dir/site.yaml" --wait
 [ "$(runs_of migrate)" = 2 ]
 
-echo "-- the hosts are installed anew, and the first one restores the backup"
+echo "-- the hosts are reinstalled, and the first one restores the backup"
 for i in 1 2 3; do
 	host_kill $i
 	rm -r "$dir/h$i/state/data" "$dir/h$i/units/multi-user.target.wants/blixard.service"

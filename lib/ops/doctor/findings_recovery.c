@@ -90,7 +90,7 @@ static void check_host(struct exam *exam, const json_t *host)
 	blx__exam_set_remedy(exam,
 		json_sprintf("%s%c%s %s",
 			blx__field_is(host, "state", "Absent")
-				? "Let it join under its old name, also if it was installed anew. "
+				? "Let it join under its old name, also if it was reinstalled. "
 				: "",
 			when[0] != '\0' ? toupper((unsigned char)when[0]) : ' ',
 			when + (when[0] != '\0'), blx__field_string(host, "command")));
@@ -107,7 +107,7 @@ static void check_leases(struct exam *exam, json_t *left_ms)
 		"exclusive services and jobs wait for the leases of the old hosts: %lld s left",
 		(long long)(json_integer_value(left_ms) + 999) / 1000);
 	blx__exam_set_remedy(exam,
-		json_string("If every old host is off, was installed anew or has joined, this ends "
+		json_string("If every old host is off, was reinstalled or has joined, this ends "
 			    "all waits for them: " CONFIRM_ALL));
 	blx__exam_await(exam, "leases", "", json_string(CONFIRM_ALL));
 	exam->failed =

@@ -328,7 +328,8 @@ static void advise_on_node(struct exam *exam, const struct waiting *data, const 
 			"the data of %s may be on %s, which has not shown its directory",
 			data->name, unseen);
 		advise(exam, data,
-			"Wait for that host, or name the one that ran the service last, which then "
+			"Wait for that host, or name the node that ran the service last, which "
+			"then "
 			"checks its stamp:",
 			"--current", "NODE");
 	} else if (newest != NULL) {
