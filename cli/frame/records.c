@@ -178,8 +178,7 @@ static const char *remark_of(const struct ctx *ctx, const json_t *record)
 		return "paused";
 	}
 	if (is_unready(record) && status_is(record, "state", "Running")) {
-		return ctx_format(ctx, "not ready%s%s",
-			status_flag(record, "starting") ? " yet" : "", pending);
+		return ctx_format(ctx, "not ready%s", pending);
 	}
 	if (is_unready(record) && status_has_text(record, "cause")) {
 		return ctx_format(ctx, "%s%s", status_text(record, "cause"), pending);

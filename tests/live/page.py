@@ -65,6 +65,10 @@ def visit(view, name=None):
         press(name, "#view")
 
 
+def red():
+    return browser.value("[...document.querySelectorAll('#view .bad')].map(one => one.closest('tr, p, dd, section').innerText)")
+
+
 def picture(name):
     browser.picture(PICTURES / f"{name}.png")
 
@@ -202,12 +206,12 @@ blixard("apply", "-", "--label", "slow", input="""services:
   app: {copies: 1, command: [/bin/sleep, inf], after: [shop]}""")
 visit("Overview")
 shows(r"shop service Starting 0/1 .* has not passed yet.* app deployment Starting 0/1 .* waits for shop", "Applications")
-assert browser.value("document.querySelector('#view .bad')?.textContent ?? ''") == ""
+assert not red(), red()
 listed = subprocess.run([os.environ["BLIXARD"], "--socket", DIR / "h1/sock", "ls"], capture_output=True, text=True)
 assert re.search(r"(?m)^shop +service +Starting +0/1 +n\d +3 slow ", listed.stdout), listed.stdout
 press("shop", '[aria-label="Applications"]')
 shows("has not passed yet", "Not ready yet")
-assert browser.value("document.querySelector('#view .bad')?.textContent ?? ''") == ""
+assert not red(), red()
 for noun, name in ("deploy", "app"), ("svc", "shop"):
     blixard(noun, "stop", name, "--wait")
     blixard(noun, "rm", name)

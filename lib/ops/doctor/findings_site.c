@@ -8,11 +8,17 @@
 
 #include <stdint.h>
 
-/* A service that is not ready has a finding of its own. Nothing else says that all copies are. */
-void blx__findings_check_endpoints(struct exam *exam)
+static bool is_on_its_way(const json_t *service)
+{
+	return json_is_true(json_object_get(service, "starting")) ||
+	       (blx__field_is(service, "verdict", "Pending") &&
+		       blx__field_number(service, "failures") == 0);
+}
+
+/* named has those with a finding. takes_starts: also the copies that only start give one. */
+static void check_endpoints(struct exam *exam, json_t *named, bool takes_starts)
 {
 	const json_t *served = json_object_get(exam->survey, "served");
-	json_t *named = json_object();
 	const char *name;
 	json_t *service;
 
@@ -27,14 +33,16 @@ void blx__findings_check_endpoints(struct exam *exam)
 			blx__findings_is_only_outdated(exam, service) ||
 			!blx__field_is(service, "wanted", "Running") ||
 			json_is_true(json_object_get(service, "withdrawn")) ||
-			json_object_get(named, own) != NULL) {
+			json_object_get(named, own) != NULL ||
+			(is_on_its_way(service) && !takes_starts)) {
 			continue;
 		}
 		if (has_endpoint == NULL) {
 			exam->about.name = own;
-			blx__exam_add(exam, CRITICAL, NO_READY_COPY,
-				"the deployment %s does not serve: no copy is ready; %s: %s", own,
-				name, blx__field_string(service, "cause"));
+			blx__exam_add(exam, takes_starts ? WARNING : CRITICAL, NO_READY_COPY,
+				"the deployment %s does not serve%s: no copy is ready; %s: %s", own,
+				takes_starts ? " yet" : "", name,
+				blx__field_string(service, "cause"));
 		} else if (json_is_true(json_object_get(service, "is_ready"))) {
 			exam->about.node = blx__field_string(service, "owner");
 			blx__exam_add(exam, WARNING, NO_NODE_ADDRESS,
@@ -46,6 +54,15 @@ void blx__findings_check_endpoints(struct exam *exam)
 		}
 		(void)json_object_set_new(named, own, json_true());
 	}
+}
+
+/* A service that is not ready has a finding of its own. Nothing else says that all copies are. */
+void blx__findings_check_endpoints(struct exam *exam)
+{
+	json_t *named = json_object();
+
+	check_endpoints(exam, named, false);
+	check_endpoints(exam, named, true);
 	json_decref(named);
 }
 
