@@ -195,7 +195,8 @@ static void entry_print(const struct ctx *ctx, const json_t *entry)
 
 static bool has_error(const json_t *entry)
 {
-	static const char *const words[] = {"error", "exception", "panic", "fatal"};
+	static const char *const words[] = {
+		"error", "exception", "panic", "fatal", "[alert]", "[emerg]"};
 	char message[LINE_MAX_BYTES];
 
 	message[blx__entry_message(entry, "", message, sizeof message - 1)] = '\0';
@@ -211,13 +212,17 @@ static bool has_error(const json_t *entry)
 }
 
 /* Many runtimes print an error before its stack trace, whose lines are indented. So if the last
- * lines name no error, the quote begins at the last line that does. */
+ * lines name no error, the quote begins at the last lines that do. */
 static size_t entries_begin(const json_t *entries, size_t end)
 {
 	size_t usual = end > SHOWN_MAX ? end - SHOWN_MAX : 0;
 
 	for (size_t i = end; i-- > 0 && end - i <= TRACE_MAX;) {
 		if (has_error(json_array_get(entries, i))) {
+			while (i > 0 && end - i < TRACE_MAX &&
+				has_error(json_array_get(entries, i - 1))) {
+				i--;
+			}
 			return i < usual ? i : usual;
 		}
 	}

@@ -88,9 +88,10 @@ cat >"$site/site.yaml" <<-END
 	    update: {healthy_for: 0}
 END
 
-# HAProxy 3.2 sends READY=1 even if its start fails.
+# HAProxy 3.2 sends READY=1 even if its start fails. Version 2.6 pauses its listeners for two seconds
+# while it tries an address that it cannot bind.
 [ "$daemon" != haproxy ] ||
-	printf '%s\n' '    check: {tcp: https, every: 200ms}' '    ports: {https: 443}' >>"$site/site.yaml"
+	printf '%s\n' '    check: {tcp: https, every: 200ms, fall: 50}' '    ports: {https: 443}' >>"$site/site.yaml"
 
 trap hosts_down EXIT
 [ "$(id -u)" = 0 ] || cannot "hosts in namespaces need root"
