@@ -226,6 +226,8 @@ class Deploying(WithMember):
     def test_why_finds_a_deployment_by_its_name(self):
         self.apply(SITE)
         self.assertEqual({change["path"] for change in self.json("why", "app")["changes"]}, {"/:deployments/app"})
+        self.blixard("deploy", "set", "app", "--env", "A=1")
+        self.assertRegex(self.blixard("why", "app").out, r'env .*-> .*"A":"1".*version 1 -> 2')
 
     def test_a_vm_with_copies_is_a_deployment_of_its_own_section(self):
         text = "vms: {guest: {copies: 2, memory: 1GiB, networks: [{mac_pool: m}], disks: [{path: var.img}]}}"

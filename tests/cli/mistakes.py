@@ -42,6 +42,7 @@ EMPTY = (
     ("---\n# nothing\n---\n", 1, "empty documents"), ("settings:\n  host.lease:", 2, "so the setting is unset"))
 WORDS = (
     (ITEMS + "$CREDENTIALS_DIRECTORY/pw", 5, "nothing replaces $CREDENTIALS_DIRECTORY by"),
+    (WEB + "command: [/bin/web]\n    env:\n      PW: ${CREDENTIALS_DIRECTORY}/pw", 5, "use secret_env"),
     (ITEMS + '"--port=${PORT}"', 5, "nothing replaces ${PORT} by"), (ITEMS + "~/web.conf", 5, 'the "~"'),
     (WEB + "command: [/bin/web]\n    user: web\n    group: ssl-cert", 5, 'write "groups: [ssl-cert]"'),
     (WEB + "command: [/bin/web]\n    user: web\n    ports: {http: 80}", 5, 'add "privileged_ports: true"'),

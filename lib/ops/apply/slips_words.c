@@ -90,6 +90,10 @@ static bool warn_of_variable(
 			  "NAME}, with its name in capitals"
 		: is_expanded && memmem(variable, (size_t)len, "STATE_DIR", 9) != NULL
 			? "with the field state_directory, the host replaces " STATE_REFERENCE
+		: strcmp(field, "env") == 0 &&
+				memmem(variable, (size_t)len, "CREDENTIALS", 11) != NULL
+			? "for a secret as a variable, use secret_env; for its path, give it a "
+			  "mode and write ${BLIXARD_FILES}/NAME"
 		: strcmp(field, "env") == 0 || strstr(field, "command") != NULL
 			? "let /bin/sh -c do that, or use single quotes if the program does"
 			: "write the value itself, or use single quotes if the dollar is meant");

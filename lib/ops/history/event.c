@@ -160,6 +160,17 @@ static void summarize_deployment(json_t *root)
 	}
 }
 
+json_t *blx__history_deployment(const void *value, size_t len)
+{
+	json_t *root = blx__history_record(-1, value, len);
+	json_t *versions = json_object_get(root, "versions");
+	json_t *last = json_array_get(versions, json_array_size(versions) - 1);
+
+	(void)json_object_update_missing(root, json_object_get(last, "template"));
+	summarize_deployment(root);
+	return root;
+}
+
 /* Replaces the runs by the state of the last one that is not queued. */
 static void summarize_job(json_t *root)
 {

@@ -11,6 +11,9 @@ json_t *blx__history_audit(const blx_event *event);
 /* A placement may be a plain name. NULL also: there is no value, or it is not JSON. */
 json_t *blx__history_record(int kind, const void *value, size_t len);
 
+/* Returns a deployment with the definition and the state of its last version. NULL: as above. */
+json_t *blx__history_deployment(const void *value, size_t len);
+
 /* Returns {"FIELD": {"from": ..., "to": ...}, ...}, with null for a missing field. */
 json_t *blx__history_fields(const json_t *before, const json_t *after);
 

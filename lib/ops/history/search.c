@@ -54,15 +54,23 @@ static bool is_deployment_at(const char *name, const char *path)
 	       strcmp(path + sizeof directory - 1, name) == 0;
 }
 
+/* NULL: the path is that of no record. */
+static json_t *record_at(const char *path, int kind, const void *value, size_t len)
+{
+	static const char directory[] = "/:deployments/";
+
+	if (strncmp(path, directory, sizeof directory - 1) == 0) {
+		return blx__history_deployment(value, len);
+	}
+	return kind >= 0 ? blx__history_record(kind, value, len) : NULL;
+}
+
 static void add_change(struct search *search, const blx_event *event, bool is_wide)
 {
 	const char *name = NULL;
 	int kind = blx_record_kind_at(event->path, &name);
-	json_t *before =
-		kind >= 0 ? blx__history_record(kind, event->prev_value, event->prev_value_len)
-			  : NULL;
-	json_t *after =
-		kind >= 0 ? blx__history_record(kind, event->value, event->value_len) : NULL;
+	json_t *before = record_at(event->path, kind, event->prev_value, event->prev_value_len);
+	json_t *after = record_at(event->path, kind, event->value, event->value_len);
 
 	if (search->service == NULL || is_deployment_at(search->service, event->path) ||
 		concerns(search->service, kind, name, after != NULL ? after : before)) {
