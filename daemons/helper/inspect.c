@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verb inspect: what the runner of a VM can do. */
+#include "engine.h"
 #include "files.h"
 #include "last_run.h"
 #include "mirror.h"
@@ -173,6 +174,9 @@ static int inspect(struct vm *vm, const struct runner *runner)
 	}
 	if (rv == 0) {
 		rv = add_size(vm, runner);
+	}
+	if (rv == 0) {
+		rv = engine_describe(vm->request, runner, ENGINE_NOT_SEEN);
 	}
 	return rv != 0 ? rv : add_cold(vm, runner, &disks);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verb status: which process has the guest, and why QEMU has paused it. */
+#include "engine.h"
 #include "verbs.h"
 
 #include <stdio.h>
@@ -93,6 +94,31 @@ static int await_change(struct qemu *qemu, struct status *status)
 	return rv;
 }
 
+static int kvm_step(struct qemu *qemu, void *data)
+{
+	enum engine_seen *seen = data;
+	int rv = qmp_call(&qemu->qmp, "query-kvm", NULL);
+
+	if (rv == 0) {
+		*seen = json_is_true(json_object_get(qemu->qmp.result, "enabled"))
+				? ENGINE_SEEN_KVM
+				: ENGINE_SEEN_EMULATION;
+	}
+	return rv;
+}
+
+/* /dev/kvm may have come or gone since the boot, so QEMU is asked if it can be. */
+static int add_engine(struct qemu *qemu, const struct status *status)
+{
+	enum engine_seen seen = ENGINE_NOT_SEEN;
+
+	if (status->process[0] != '\0' && qemu->runner.qmp[0] != '\0') {
+		qemu->deadline_ms = now_ms() + ANSWER_MS;
+		(void)qemu_repeat(qemu, kvm_step, &seen);
+	}
+	return engine_describe(qemu->vm->request, &qemu->runner, seen);
+}
+
 int vm_status(struct vm *vm)
 {
 	struct status status = {.may_resume = false};
@@ -101,6 +127,9 @@ int vm_status(struct vm *vm)
 
 	if (rv == 0) {
 		rv = await_change(&qemu, &status);
+	}
+	if (rv == 0 && request_text(vm->request, "paused") == NULL) {
+		rv = add_engine(&qemu, &status);
 	}
 	qemu_finish(&qemu);
 	return rv != 0 ? rv

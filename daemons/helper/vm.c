@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "vm.h"
 
+#include "engine.h"
 #include "verbs.h"
 
 #include "core/base/error.h"
@@ -83,9 +84,13 @@ static int enter_dir(struct vm *vm, const char *root)
 int vm_serve(struct request *request, const char *root)
 {
 	struct vm vm = {.request = request, .name = request_text(request, "name")};
-	const struct verb *verb = find_verb(request_text(request, "verb"));
+	const char *asked = request_text(request, "verb");
+	const struct verb *verb = find_verb(asked);
 	int rv;
 
+	if (asked != NULL && strcmp(asked, "host") == 0) {
+		return engine_serve_host(request);
+	}
 	if (verb == NULL) {
 		return request_fail(request, BLX_ENOSYS,
 			"blixard-helper does not know the verb; upgrade it on this host");

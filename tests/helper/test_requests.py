@@ -18,6 +18,7 @@ class Inspect(Bench):
 
         self.assertEqual(answer.pop("key"), self.ask("inspect")["key"])
         self.assertEqual(len(answer.pop("ids")), 1)
+        self.assertIn("lacks_kvm", answer.pop("engine"))  # test_engine.py
         self.assertEqual(answer, {
             "last_run_ms": 0, "stale": False,
             "code": "BLX_OK", "message": "", "hash": "full", "booted": "", "hypervisor": "qemu",
