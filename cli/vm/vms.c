@@ -145,6 +145,17 @@ static const char *moves_of(const json_t *vm, const json_t *runner)
 	return is_cold ? "" : "live";
 }
 
+static const char *accelerator_of(const json_t *vm)
+{
+	if (status_is(vm, "kvm", "Lost")) {
+		return "none: it has had KVM, and is emulated now";
+	}
+	if (status_is(vm, "kvm", "Unused")) {
+		return "none: it is emulated";
+	}
+	return status_is(vm, "kvm", "Required") || status_is(vm, "kvm", "Used") ? "KVM" : "";
+}
+
 static void add_runner_lines(struct out_table *table, const json_t *vm, const json_t *runner)
 {
 	static const struct status_column faults[] = {
@@ -198,6 +209,9 @@ static int print_status(
 	FOREACH_ITEM (ignored, json_object_get(vm, "ignored")) {
 		out_table_add_field(&table, name, json_string_value(ignored));
 		name = "";
+	}
+	if (status_has_text(vm, "host_node")) {
+		out_table_add_field(&table, "accelerator", accelerator_of(vm));
 	}
 	if (runner != NULL) {
 		add_runner_lines(&table, vm, runner);

@@ -224,6 +224,10 @@ enum blx_record_kind {
 	 *	                 services. Written by its member
 	 *	drivers          list: the drivers of its member (workload.h). Written by it
 	 *	drivers_only     boolean: its member runs workloads, but no units. Written by it
+	 *	kvm              "Usable" or "Unusable" for the user of VMs; "Unknown": the host has
+	 *	                 not reported this and the next two. Written by its member
+	 *	hypervisors      list: those on that user's PATH, such as "qemu 7.2.22"
+	 *	processor        its vendor, family and model
 	 *	evicted          boolean: an operator declared the node dead
 	 *	former_units_off boolean: the host is known to run no unit of the cluster from
 	 *	                 which this one was recovered; see blx_host_confirm_off()
@@ -318,6 +322,10 @@ enum blx_record_kind {
 	 *	                 as in a service
 	 *	start_request, stop_request, outcomes
 	 *	                 as in a service
+	 *	kvm              how its last guest ran. With KVM: "Required" by its runner, or
+	 *	                 "Used". Emulated: "Lost" if it has had KVM, or "Unused". "Unknown"
+	 *	hypervisor       "qemu" and so on, if its runner takes that from PATH; or "none".
+	 *	                 Its service has both fields too, and is placed by them
 	 *	claims           list: its keys below /:claims, one for each address
 	 *	allocated        integer: a bit for each value that the start under way took from a
 	 *	                 pool
@@ -355,6 +363,7 @@ enum blx_record_kind {
 	 *	precopied        boolean: most of the local data was sent, so the service may stop
 	 *	sent, received   booleans: the source and the target have completed the copy
 	 *	copy_error       why the copy has failed; empty: it has not
+	 *	start_failed     boolean: the cause is that the target's hypervisor has not started
 	 *	continued, rebooted
 	 *	                 booleans: the guest of a live migration runs on, on either host; or
 	 *it was lost, and the VM boots again. Neither: that is not known booted, sizes, source_key,

@@ -161,6 +161,7 @@ static bool node_fill(blx_place_model *model, struct blx__plan_node *node, const
 		.status = info->status,
 		.health = info->health,
 		.probation = (uint8_t)info->probation,
+		.for_vms = blx__vm_support_of(info),
 		.draining = info->draining != 0,
 		.shutting_down = info->shutting_down != 0,
 		.lacks_lease = info->lease_fault[0] != '\0',

@@ -14,6 +14,7 @@
 #include "store/record/table/structs.h"
 #include "store/record/service/data.h"
 #include "store/record/service/unit_report.h"
+#include "store/record/vm/vm_fit.h"
 
 #include <blixard/placement.h>
 #include <stdbool.h>
@@ -65,6 +66,7 @@ struct blx__plan_node {
 	int status;
 	int health;
 	uint8_t probation; /* enum blx__probation */
+	struct blx__vm_support for_vms;
 	bool draining;
 	bool shutting_down;
 	bool lacks_lease;

@@ -21,6 +21,8 @@
 #define FAILURE_PENALTY (INT64_C(1) << 50)
 /* Less, because a service runs at least now and then on a host that keeps losing its lease. */
 #define PROBATION_PENALTY (INT64_C(1) << 49)
+/* Less than that and the penalty for a port, because an emulated guest is only slow. */
+#define EMULATION_PENALTY (INT64_C(1) << 47)
 
 /* ---- constraints ---------------------------------------------------------------- */
 
@@ -237,6 +239,8 @@ int64_t blx__plan_score(const blx_place_plan *plan, const struct blx__plan_node 
 {
 	return score_of_strategy(plan, node) - blx__plan_failure_penalty(plan, node) -
 	       (blx__is_on_probation(node->probation) ? PROBATION_PENALTY : 0) -
+	       (blx__vm_fit(plan->request.vm, node->for_vms) != BLX__VM_FITS ? EMULATION_PENALTY
+									     : 0) -
 	       (plan->request.ports.count > 0 ? blx__plan_port_penalty(plan, node) : 0);
 }
 
@@ -262,6 +266,12 @@ static bool lacks_driver(const blx_place_plan *plan, const struct blx__plan_node
 	return plan->driver_name[0] == '\0'
 		       ? node->drivers_only
 		       : !is_among(plan->driver, node->drivers, node->drivers_count);
+}
+
+static bool lacks_hypervisor(const blx_place_plan *plan, const struct blx__plan_node *node)
+{
+	return !plan->request.ignores_units &&
+	       blx__vm_fit_bars(blx__vm_fit(plan->request.vm, node->for_vms));
 }
 
 static bool lacks_data(const blx_place_plan *plan, const struct blx__plan_node *node)
@@ -300,7 +310,9 @@ uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_no
 		  bit(lacks_data(plan, node), BLX__REASON_DATA) |
 		  bit(lacks_program(plan, node), BLX__REASON_PROGRAM) |
 		  bit(repels(plan, node), BLX__REASON_TAINT) |
-		  bit(blx__plan_unit_fault(plan, node) != BLX__UNIT_FAULT_NONE, BLX__REASON_UNIT);
+		  bit(blx__plan_unit_fault(plan, node) != BLX__UNIT_FAULT_NONE ||
+				  lacks_hypervisor(plan, node),
+			  BLX__REASON_UNIT);
 	for (i = 0; i < request->constraints_count; i++) {
 		reasons |= bit(!meets(plan, node, &plan->asked[i]),
 			(unsigned)(BLX__REASON_CONSTRAINT + i));
@@ -524,6 +536,7 @@ struct blx__place_request blx__place_request_of(
 		.memory = service->memory,
 		.ports = blx__host_ports_of(service),
 		.data = blx__data_tie_of(service),
+		.vm = blx__vm_needs_of(service),
 		.failed = service->failed_nodes,
 		.failed_count = service->failed_nodes_count,
 		.constraints = service->constraints,

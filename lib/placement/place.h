@@ -50,8 +50,9 @@ struct blx__place_request {
 	struct blx__host_ports ports;
 	struct blx__data_tie data; /* zeroed: any node, as for a migration that copies the data */
 	char program[BLX__PROGRAM_ID_SIZE]; /* that the node must have; empty: none */
-	/* The hosts' reports on their units do not count. They may be some seconds old, so a caller
-	 * that asks the host itself sets this. */
+	struct blx__vm_needs vm;
+	/* The hosts' reports on their units and hypervisors do not count. They may be some seconds
+	 * old, so a caller that asks the host itself sets this. */
 	bool ignores_units;
 	bool ignores_takers; /* likewise, only the ports that other servers have */
 };

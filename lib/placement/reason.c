@@ -117,6 +117,19 @@ static void port_text(
 		blx__word_text(&plan->model->words, holder->name));
 }
 
+static void unit_text(
+	const blx_place_plan *plan, const struct blx__plan_node *node, char *to, size_t size)
+{
+	if (blx__plan_unit_fault(plan, node) != BLX__UNIT_FAULT_NONE) {
+		struct blx__unit_row row = blx__model_unit_row(plan->model, node, plan->service);
+
+		blx__unit_row_explain(&row, to, size);
+	} else {
+		(void)snprintf(to, size, "%s",
+			blx__vm_fit_text(blx__vm_fit(plan->request.vm, node->for_vms)));
+	}
+}
+
 static void program_text(
 	const blx_place_plan *plan, const struct blx__plan_node *node, char *to, size_t size)
 {
@@ -172,12 +185,9 @@ void blx__plan_reason_text(const blx_place_plan *plan, const struct blx__plan_no
 			plan->driver_name[0] != '\0' ? "has no driver " : "runs no services",
 			plan->driver_name);
 		break;
-	case BLX__REASON_UNIT: {
-		struct blx__unit_row row = blx__model_unit_row(plan->model, node, plan->service);
-
-		blx__unit_row_explain(&row, ret_text, BLX_PLACE_REASON_SIZE);
+	case BLX__REASON_UNIT:
+		unit_text(plan, node, ret_text, BLX_PLACE_REASON_SIZE);
 		break;
-	}
 	case BLX__REASON_CPU:
 		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE, "has %lld of cpu left, %lld needed",
 			(long long)(cpu > 0 ? cpu : 0), (long long)plan->request.cpu);

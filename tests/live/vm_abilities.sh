@@ -9,6 +9,7 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 
 mac=02:00:00:00:00:0a
 hosts_up
+microvm_kvm 1
 runner=$("$rig/../../helper/mock_runners.py" "$dir/store" web firecracker --mac $mac)
 hypervisor=$runner-parts/bin/firecracker
 expect 0 "" host_in 1 "$BLIXARD" vm import-runner "$runner"
@@ -57,3 +58,17 @@ cp "$hypervisor" "$runner-parts/bin/qemu-system-x86_64"
 expect 0 "" host_in 1 "$BLIXARD" vm import-runner "$runner"
 expect 0 "" vm import db
 expect 1 "ended right after the start" vm start db --node n1 --wait
+
+echo "-- each node reports whether the user microvm has KVM, and follows a change"
+reports() { host_on 1 node show "$1" -o json | jq -e --arg kvm "$2" '.kvm == $kvm and
+	((.capabilities | index("kvm")) != null) == ($kvm == "Usable")' >/dev/null; } # NODE STATE
+until_true 30 reports n1 Usable
+until_true 30 reports n2 Unusable
+expect 0 "" host_in 2 "$BLIXARD" vm import-runner "$runner"
+expect 1 "has no KVM" vm can-run db --node n2
+expect 1 "its host has no KVM" vm start db --node n2 --wait
+microvm_kvm 2
+expect 0 yes vm can-run db --node n2
+until_true 30 reports n2 Usable
+host_in 2 chgrp root /dev/kvm
+until_true 30 reports n2 Unusable

@@ -9,6 +9,7 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 
 printf '%s\n' 'unit db.service' 'command /bin/sleep' >>"$dir/units.list"
 vm_hosts_up
+for i in 1 2 3; do microvm_kvm $i; done
 b() { host_on 1 --timeout 90s "$@"; }
 
 # mock NAME VERSION HOSTS OPTION...: unless it is named "fixed", it takes the addresses of its record.

@@ -14,6 +14,7 @@ chmod 777 "$dir/shared"
 mkdir -m 777 "$ledgers"
 # shellcheck disable=SC2119 # the members need no options
 hosts_up_quick
+for i in 1 2 3; do microvm_kvm $i; done
 host_on 1 config set drain.parallel 8
 
 # mock NAME HYPERVISOR OPTION...: like microvm.nix, it gives each host an empty directory for a share.

@@ -191,6 +191,9 @@
 /* The first version whose services remember where they have failed: service/failed_nodes.h. */
 #define BLX__FORMAT_SERVICE_FAILURES 7
 
+/* The first version in which nodes and VMs say what a guest can run on: vm/vm_fit.h. */
+#define BLX__FORMAT_VM_FIT 7
+
 /* The formats that have an extension. */
 enum blx__format_place {
 	BLX__FORMAT_ENTRY = 0,    /* machine/command.h */

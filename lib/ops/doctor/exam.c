@@ -312,6 +312,9 @@ static const struct {
 	[VM_UNKNOWN] = {"vm-disks",
 		"See \"blixard vm status NAME\". If its other disks are all its state, stop it and "
 		"run \"blixard vm import NAME --disk .,scratch\"."},
+	[VM_EMULATED] = {"vm-kvm",
+		"Give the user microvm /dev/kvm on that node, and run \"blixard vm restart NAME\". "
+		"Or run \"blixard vm migrate NAME --to OTHER\"."},
 	[VM_LOCAL] = {"vm-disks",
 		"While that node is up, move it by \"blixard vm migrate NAME --to OTHER "
 		"--copy-disks\", or stop it and run \"blixard vm copy-disks NAME --to OTHER\"."},

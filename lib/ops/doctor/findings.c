@@ -716,6 +716,7 @@ static void check_services(struct exam *exam)
 		check_each(exam, "reports", blx__findings_check_replaced);
 		check_summaries_by(exam, blx__other_checks);
 		check_each(exam, "vms", blx__findings_check_storage);
+		check_each(exam, "vms", blx__findings_check_kvm);
 		check_each(exam, "nodes", blx__findings_check_maintenance);
 		check_each(exam, "nodes", blx__findings_check_fence_agent);
 	}

@@ -120,3 +120,13 @@ void blx__findings_check_runners(struct exam *exam, const char *name, const json
 			able, others, differs);
 	}
 }
+
+void blx__findings_check_kvm(struct exam *exam, const char *name, const json_t *vm)
+{
+	const char *node = blx__field_string(vm, "host_node");
+
+	if (node[0] != '\0' && blx__field_is(vm, "kvm", "Lost")) {
+		blx__exam_add(exam, WARNING, VM_EMULATED,
+			"the VM %s has had KVM, and is emulated on %s", name, node);
+	}
+}

@@ -13,4 +13,7 @@ void blx__runners_add(blx_client *client, const char *node, json_t *units);
 
 void blx__findings_check_runners(struct exam *exam, const char *name, const json_t *service);
 
+/* Reports a guest that has changed from KVM to emulation. */
+void blx__findings_check_kvm(struct exam *exam, const char *name, const json_t *vm);
+
 #endif

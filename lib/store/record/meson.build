@@ -34,6 +34,6 @@ lib_record = static_library('blx-record',
     'table/owned.c', 'table/packed.c', 'table/print.c', 'table/public.c', 'table/replace.c', 'table/same.c',
     'table/time.c', 'table/types.c', 'table/value.c', 'table/words.c',
     'table/defined.c', 'table/workload_fields.c',
-    'vm/pool.c', 'vm/vm.c', 'vm/vm_storage.c'),
+    'vm/pool.c', 'vm/vm.c', 'vm/vm_fit.c', 'vm/vm_storage.c'),
   dependencies: [dep_jansson],
   include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -24,12 +24,21 @@ static void answer_release(struct blx__module *module, struct blx__request *requ
 static void service_tick(struct blx__module *module)
 {
 	struct blx__service_module *service = service_of(module);
+	struct blx__vmm *vmm = service->migration->steward.agent.vmm;
 
 	blx__host_programs_tick(&service->programs, blx__node_uploads(service->node));
+	if (vmm != NULL) {
+		blx__vm_engines_tick(
+			&service->engines, vmm, blx__group_now_ns(blx__node_group(service->node)));
+	}
+	if (service->engines.has_asked) {
+		service->migration->overseer.engines = &service->engines.found;
+	}
 }
 
 static bool service_stop(struct blx__module *module, void (*cb)(void *data), void *data)
 {
+	blx__vm_engines_stop(&service_of(module)->engines);
 	blx__host_programs_stop(&service_of(module)->programs);
 	return false;
 }

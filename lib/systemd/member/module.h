@@ -9,6 +9,7 @@
 #include "systemd/member/data_socket.h"
 #include "systemd/member/programs/store.h"
 #include "workload/member/module.h"
+#include "vm/host/vm_engines.h"
 #include "vm/host/vmm_socket.h"
 
 struct blx__service_module {
@@ -16,6 +17,7 @@ struct blx__service_module {
 	struct blx__node *node;                  /* borrowed */
 	struct blx__migration_module *migration; /* borrowed */
 	struct blx__vmm_socket helper;
+	struct blx__vm_engines engines;
 	struct blx__data_socket data_helper;
 	struct blx__host_programs programs;
 	struct blx__vmm_ports migration_ports; /* set them before the units */

@@ -5,6 +5,7 @@
 #include "core/base/assert.h"
 #include "core/base/time.h"
 #include "vm/host/vm_fault.h"
+#include "vm/host/vm_fits.h"
 #include "vm/host/vm_job.h"
 #include "vm/host/vm_watch.h"
 
@@ -104,10 +105,34 @@ static void observe(struct blx__agent_entry *entry, struct blx__agent_view *view
 	blx__vm_watch_observe(entry, view);
 }
 
+/* Returns like can_run(), for a host that has the runner and the disks. */
+static int judge_fit(
+	const struct blx__vm_job *job, const struct blx__tree *tree, char ret_why[BLX__DETAIL_MAX])
+{
+	const struct blx__vmm_result *found = &job->helper.result;
+	enum blx__vm_fit fit = blx__vm_job_fit(job);
+	char why_boot[BLX__DETAIL_MAX] = "";
+	const char *cold = found->cold;
+	bool is_emulated = fit != BLX__VM_FITS && found->engine.kvm == BLX__GUEST_KVM_USED;
+
+	if (blx__vm_fit_bars(fit)) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s", blx__vm_fit_text(fit));
+		return BLX_ENOPLACE;
+	}
+	if (cold[0] == '\0' && blx__vm_job_must_boot(job, tree, false, why_boot)) {
+		cold = why_boot;
+	}
+	(void)snprintf(ret_why, BLX__DETAIL_MAX, "yes%s%s%s%.150s",
+		is_emulated && job->vm.kvm != BLX__GUEST_KVM_UNKNOWN ? "; it is emulated there"
+								     : "",
+		found->shutdown ? "" : "; it cannot be asked to shut down, and is killed",
+		cold[0] != '\0' ? "; it moves cold: " : "", cold);
+	return 0;
+}
+
 static int can_run(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, char ret_why[BLX__DETAIL_MAX])
 {
-	const struct blx__vmm_result *found;
 	int rv = blx__driver_unit.can_run(entry, tree, ret_why);
 
 	if (rv != 0) {
@@ -127,14 +152,8 @@ static int can_run(
 	if (entry->question->state != BLX__VM_JOB_ENDED) {
 		return BLX_EBUSY;
 	}
-	found = &entry->question->helper.result;
 	rv = blx__vm_job_check(entry->question, false, ret_why);
-	if (rv == 0) {
-		(void)snprintf(ret_why, BLX__DETAIL_MAX, "yes%s%s%.150s",
-			found->shutdown ? "" : "; it cannot be asked to shut down, and is killed",
-			found->cold[0] != '\0' ? "; it moves cold: " : "", found->cold);
-	}
-	return rv;
+	return rv != 0 ? rv : judge_fit(entry->question, tree, ret_why);
 }
 
 /* A migration may have left a unit that systemd restarts. Its guest would boot with old addresses.

@@ -10,6 +10,7 @@
 #include "store/record/table/fields.h"
 #include "store/record/service/unit_of.h"
 #include "store/record/service/unit_report.h"
+#include "vm/host/vm_fits.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -196,6 +197,11 @@ static void finish(struct blx__vm_job *job, const blx_error *error)
 
 	INVARIANT(job->state != BLX__VM_JOB_ENDED);
 
+	/* The boot is tried all the same, so that a wrong prediction keeps no guest down. */
+	if (job->has_not_started && blx__vm_fit_bars(job->fit)) {
+		(void)blx__error_set(
+			&result, error->code, "its host %s", blx__vm_fit_text(job->fit));
+	}
 	if (call != NULL) {
 		call->job = NULL;
 		blx__free(job);
@@ -298,6 +304,7 @@ static void on_helper(struct blx__vmm_call *call, const blx_error *error)
 
 	if (*job->stage == CHECK) {
 		blx__vm_job_note_fault(job, error->code);
+		job->fit = blx__vm_job_fit(job);
 	}
 	if (*job->stage == SHUTDOWN) { /* after other errors, systemd runs the runner's command */
 		job->is_late = error->code == BLX_ETIMEOUT;
@@ -305,6 +312,7 @@ static void on_helper(struct blx__vmm_call *call, const blx_error *error)
 		fail(job, BLX_EFAILED, error->message); /* the agent would retry without a word */
 		return;
 	} else if (error->code != 0) {
+		job->has_not_started = *job->stage == RECEIVE && error->code == BLX_ETIMEOUT;
 		finish(job, error);
 		return;
 	}
@@ -350,6 +358,7 @@ static void on_unit(struct blx__unit_call *call, const blx_error *error)
 
 	if (error->code != 0 &&
 		*job->stage != UNIT_KILL) { /* the process may have ended meanwhile */
+		job->has_not_started = job->unit.setup != NULL && error->code == BLX_EFAILED;
 		finish(job, error);
 		return;
 	}
@@ -519,6 +528,7 @@ static void fail_exited(struct blx__vm_job *job)
 	(void)snprintf(why, sizeof why,
 		"its hypervisor ended right after the start%s%.128s; see \"blixard logs %.63s\"",
 		cause[0] != '\0' ? ": " : "", cause, entry->service);
+	job->has_not_started = true;
 	fail(job, BLX_EFAILED, why);
 }
 

@@ -46,11 +46,13 @@ struct blx__vm_job {
 		BLX__VM_JOB_ENDED
 	} state;
 	bool is_canceled;
-	bool was_awake;      /* the guest, when a job of a migration began */
-	bool is_late;        /* the guest has not shut down in time */
-	bool has_discarded;  /* a copy that was outdated */
-	uint64_t settled_ns; /* when the wait for a hypervisor that may exit is over */
-	blx_error error;     /* once it has ended */
+	bool was_awake;       /* the guest, when a job of a migration began */
+	bool is_late;         /* the guest has not shut down in time */
+	bool has_discarded;   /* a copy that was outdated */
+	bool has_not_started; /* the error is that the hypervisor has not come up */
+	enum blx__vm_fit fit; /* by the inspection before a boot */
+	uint64_t settled_ns;  /* when the wait for a hypervisor that may exit is over */
+	blx_error error;      /* once it has ended */
 	uint64_t ended_ns;
 };
 

@@ -18,11 +18,15 @@
 #include "vm/host/vm_job.h"
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/time.h"
 #include "workload/host/run/driver.h"
 #include "workload/leader/decide/vm/live.h"
 #include "store/record/table/names.h"
 #include "store/record/service/unit_report.h"
+#include "store/record/cluster/settings.h"
+#include "store/record/service/movable.h"
+#include "vm/host/vm_fits.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -151,14 +155,33 @@ static bool offer(const struct move *move)
 static void agree(const struct move *move, const struct blx__vm_job *job)
 {
 	struct blx__migration *record = move->record;
+	char why[BLX__DETAIL_MAX];
 
 	if (why_cold(job) != NULL) {
 		(void)say(move, record->cold, why_cold(job));
 	} else if (strcmp(job->helper.result.hash, record->booted) != 0) {
 		(void)say(move, record->cold, "the guest was booted by another runner");
+	} else if (blx__vm_job_must_boot(
+			   job, move->tree, record->mode == BLX_MIGRATION_LIVE, why)) {
+		(void)say(move, record->cold, why);
 	} else {
 		memcpy(record->target_key, job->helper.result.key, sizeof record->target_key);
 	}
+}
+
+/* Only an operator takes KVM from a running guest. Returns 0, or BLX_ENOPLACE and the reason. */
+static int check_fit(
+	const struct move *move, const struct blx__vm_job *job, char ret_why[BLX__DETAIL_MAX])
+{
+	enum blx__vm_fit fit = blx__vm_job_fit(job);
+
+	if (!blx__vm_fit_bars(fit) &&
+		!(fit == BLX__VM_LOSES_KVM && blx__migration_is_planned(move->record))) {
+		return 0;
+	}
+	(void)snprintf(
+		ret_why, BLX__DETAIL_MAX, "%s %s", move->entry->agent->node, blx__vm_fit_text(fit));
+	return BLX_ENOPLACE;
 }
 
 static bool answer(const struct move *move)
@@ -188,7 +211,7 @@ static bool answer(const struct move *move)
 		agree(move, job);
 	}
 	rv = blx__vm_job_check(job, record->copy_disks && may_be_live(record), why);
-	return blx__driver_answer(record, rv, why);
+	return blx__driver_answer(record, rv != 0 ? rv : check_fit(move, job, why), why);
 }
 
 /* ---- Copying -------------------------------------------------------------------- */
@@ -251,6 +274,9 @@ static bool receive_copy(const struct move *move)
 		return false;
 	}
 	if (job->error.code != 0) {
+		record->start_failed =
+			job->has_not_started &&
+			blx__setting_of(move->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_VM_FIT;
 		return say(move, record->copy_error, job->error.message);
 	}
 	if (is_listening) {

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* After each start, the host of a guest records its volumes (vm/vm_storage.h). */
+/* After each start, the host of a guest records its volumes (vm/vm_storage.h), and how it runs
+ * (vm/vm_fit.h). */
 #include "vm/host/vm_job.h"
 
+#include "core/base/format.h"
+#include "core/base/log_event.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "store/kv/path.h"
@@ -9,6 +12,9 @@
 #include "store/record/table/replace.h"
 #include "store/record/service/unit_report.h"
 #include "store/record/vm/vm_storage.h"
+#include "store/record/cluster/settings.h"
+#include "vm/host/vm_fits.h"
+#include "vm/host/vm_watch.h"
 
 #include <string.h>
 
@@ -84,18 +90,38 @@ static void advance(struct blx__agent_entry *entry, const struct blx__tree *tree
 	}
 }
 
+/* Returns whether the record was right. */
+static bool record_engine(struct blx__agent_entry *entry, const struct blx__item *item,
+	const struct blx__vmm_engine *engine, struct blx__vm *vm)
+{
+	struct blx__agent *agent = entry->agent;
+	bool had_lost = vm->kvm == BLX__GUEST_KVM_LOST;
+
+	if (!blx__agent_is_node(agent, vm->host_node) || !blx__vm_take_engine(engine, vm)) {
+		return true;
+	}
+	if (vm->kvm == BLX__GUEST_KVM_LOST && !had_lost) {
+		blx__log_event(BLX__LOGGED(UNIT_JOB, agent->node, .service = entry->service),
+			"%s: %s has had KVM, and is emulated here", agent->node, entry->service);
+	}
+	write_vm(agent, item, vm);
+	return false;
+}
+
 static bool may_survey(const struct blx__agent_entry *entry)
 {
-	return entry->wish.owned && !entry->wish.is_copy && blx__agent_covers(entry) &&
-	       entry->known && blx__unit_is_up(&entry->status);
+	return entry->wish.owned && blx__agent_covers(entry) && entry->known &&
+	       blx__unit_is_up(&entry->status);
 }
 
 void blx__vm_survey(struct blx__agent_entry *entry, const struct blx__tree *tree)
 {
 	const struct blx__record *of = blx__record_of(BLX_RECORD_VM);
+	const struct blx__vmm_engine *engine = blx__vm_watch_engine(entry);
 	struct blx__agent_survey *survey = &entry->survey;
 	BLX__CLEANUP_FREE struct blx__vm *vm = NULL;
 	const struct blx__item *item = NULL;
+	uint32_t pid = 0;
 	struct blx__key key;
 
 	if (!may_survey(entry)) {
@@ -109,15 +135,20 @@ void blx__vm_survey(struct blx__agent_entry *entry, const struct blx__tree *tree
 	if (blx__key_child(of->what, of->dir, entry->service, &key, NULL) == 0) {
 		item = blx__tree_get(tree, key.bytes, key.len);
 	}
-	if (item == NULL || item->mod_revision == survey->settled ||
+	if (engine != NULL && blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_VM_FIT) {
+		pid = entry->status.main_pid;
+	}
+	if (item == NULL || (item->mod_revision == survey->settled && pid == survey->settled_pid) ||
 		!blx__unit_reports_are_allowed(tree) || (vm = blx__malloc(sizeof *vm)) == NULL ||
 		blx__record_decode(of, blx__item_value(item), item->value_len, vm, NULL) != 0) {
 		return;
 	}
-	if (is_due(entry, vm)) {
+	if (!entry->wish.is_copy && is_due(entry, vm)) {
 		advance(entry, tree, item, vm);
-	} else if (vm->epoch == entry->wish.epoch) {
+	} else if (vm->epoch == entry->wish.epoch &&
+		   (pid == 0 || record_engine(entry, item, engine, vm))) {
 		survey->settled = item->mod_revision;
+		survey->settled_pid = pid;
 	}
 	blx__free(vm->extra);
 }

@@ -22,6 +22,7 @@ struct blx__vm_watch {
 	uint32_t main_pid;
 	bool is_calling;
 	bool is_known;
+	struct blx__vmm_engine engine; /* by the first answer; a process keeps it */
 	uint64_t again_ns;
 	char cause[BLX__DETAIL_MAX]; /* as the helper says it; empty: the guest runs */
 	char detail[BLX__DETAIL_MAX];
@@ -39,6 +40,7 @@ static void on_status(struct blx__vmm_call *call, const blx_error *error)
 		return;
 	}
 	watch->again_ns += call->result.process[0] == '\0' ? UNKNOWN_NS : 0;
+	watch->engine = watch->is_known ? watch->engine : call->result.engine;
 	watch->is_known = true;
 	memcpy(watch->cause, call->result.paused, sizeof watch->cause);
 	(void)snprintf(
@@ -61,6 +63,11 @@ static void ask(struct blx__vm_watch *watch, const char *name)
 	if (vmm->ops->call(vmm, &watch->call, &error) != 0) {
 		on_status(&watch->call, &error);
 	}
+}
+
+const struct blx__vmm_engine *blx__vm_watch_engine(const struct blx__agent_entry *entry)
+{
+	return entry->guest != NULL && entry->guest->is_known ? &entry->guest->engine : NULL;
 }
 
 void blx__vm_watch_end(struct blx__agent_entry *entry)

@@ -9,7 +9,7 @@
 #define BLX_HOST_VMM_H
 
 #include "core/base/error.h"
-#include "store/record/table/structs.h"
+#include "store/record/vm/vm_fit.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -40,7 +40,19 @@ enum blx__vmm_verb {
 	BLX__VMM_SEND,
 	/* Tells which process runs, and why its guest is paused. With the field paused, waits until
 	 * the cause is another one, and retries a disk request that has failed. */
-	BLX__VMM_STATUS
+	BLX__VMM_STATUS,
+	/* Tells what this host has for VMs; it concerns no VM. With the field stamp, waits until
+	 * that has changed, or the time is over. */
+	BLX__VMM_HOST
+};
+
+/* How a runner runs its guest on this host. Zeroed: not known. */
+struct blx__vmm_engine {
+	int kvm;        /* enum blx__guest_kvm, but not Lost: with /dev/kvm usable */
+	int hypervisor; /* that the runner takes from PATH, as in struct blx__vm */
+	bool lacks_kvm;
+	bool lacks_hypervisor;
+	bool passes_cpu; /* with KVM, the guest sees the processor of the host */
 };
 
 struct blx__vmm_result {
@@ -58,7 +70,11 @@ struct blx__vmm_result {
 	char tie[BLX__DETAIL_MAX]; /* these three as in struct blx__vm_storage */
 	size_t ids_count;
 	char ids[BLX__VOLUME_IDS_MAX][BLX_NAME_SIZE];
-	bool is_pending; /* the runner has yet to create a volume */
+	bool is_pending;               /* the runner has yet to create a volume */
+	struct blx__vmm_engine engine; /* also of status, for the guest that runs */
+	/* of host */
+	char stamp[BLX_NAME_SIZE]; /* changes with the rest, which is missing if it has not */
+	struct blx__host_engines engines;
 	/* of wake */
 	bool resumed;
 	bool discarded;   /* the process was ended: start the unit again */
@@ -80,6 +96,7 @@ struct blx__vmm_call {
 	const struct blx__vm *vm;               /* NULL for wake and shutdown */
 	const struct blx__migration *migration; /* NULL, unless the call is part of a live one */
 	const char *paused; /* for status: the cause that is known; NULL: none is */
+	const char *stamp;  /* for host: that of the last result; NULL: none */
 	const char *node;   /* this host; needed with vm */
 	bool is_survey; /* the guest runs: inspect only its storage, and accept no other disks */
 	uint64_t epoch;

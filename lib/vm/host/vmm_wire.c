@@ -38,8 +38,8 @@ int blx__vmm_ports_parse(const char *text, struct blx__vmm_ports *ret_ports, blx
 
 const char *blx__vmm_verb_name(enum blx__vmm_verb verb)
 {
-	static const char *const names[] = {
-		"inspect", "prepare", "wake", "shutdown", "receive", "await", "send", "status"};
+	static const char *const names[] = {"inspect", "prepare", "wake", "shutdown", "receive",
+		"await", "send", "status", "host"};
 
 	PRE(verb < sizeof names / sizeof names[0]);
 
@@ -85,10 +85,10 @@ static int add_migration(json_t *root, const struct blx__vmm_call *call, const c
 int blx__vmm_put_call(struct blx__buf *buf, const struct blx__vmm_call *call, const char *address,
 	struct blx__vmm_ports ports)
 {
-	json_t *root =
-		json_pack("{s:s, s:s, s:I, s:I, s:s*}", "verb", blx__vmm_verb_name(call->verb),
-			"name", call->name, "epoch", (json_int_t)call->epoch, "timeout_ms",
-			(json_int_t)call->timeout_ms, "paused", call->paused);
+	json_t *root = json_pack("{s:s, s:s, s:I, s:I, s:s*, s:s*}", "verb",
+		blx__vmm_verb_name(call->verb), "name", call->name, "epoch",
+		(json_int_t)call->epoch, "timeout_ms", (json_int_t)call->timeout_ms, "paused",
+		call->paused, "stamp", call->stamp);
 	bool is_whole = root != NULL && (call->vm == NULL || add_vm(root, call) == 0) &&
 			(call->migration == NULL || add_migration(root, call, address, ports) == 0);
 	BLX__CLEANUP_FREE char *text = is_whole ? blx__json_text(root, JSON_COMPACT) : NULL;
@@ -166,6 +166,40 @@ static void get_storage(const json_t *root, struct blx__vmm_result *result)
 	}
 }
 
+static struct blx__vmm_engine get_engine(const json_t *engine)
+{
+	char text[BLX_NAME_SIZE];
+	struct blx__vmm_engine found = {
+		.lacks_kvm = json_is_true(json_object_get(engine, "lacks_kvm")),
+		.lacks_hypervisor = json_is_true(json_object_get(engine, "lacks_hypervisor")),
+		.passes_cpu = json_is_true(json_object_get(engine, "passes_cpu"))};
+
+	get_text(engine, "kvm", text, sizeof text);
+	found.kvm = strcmp(text, "required") == 0   ? BLX__GUEST_KVM_REQUIRED
+		    : strcmp(text, "optional") == 0 ? BLX__GUEST_KVM_USED
+		    : strcmp(text, "unused") == 0   ? BLX__GUEST_KVM_UNUSED
+						    : BLX__GUEST_KVM_UNKNOWN;
+	get_text(engine, "from_path", text, sizeof text);
+	found.hypervisor = blx__hypervisor_of(text);
+	return found;
+}
+
+static void get_engines(const json_t *root, struct blx__host_engines *engines)
+{
+	const json_t *list = json_object_get(root, "hypervisors");
+	const json_t *kvm = json_object_get(root, "kvm");
+
+	memset(engines, 0, sizeof *engines);
+	if (json_is_boolean(kvm)) {
+		engines->kvm = json_is_true(kvm) ? BLX__NODE_KVM_USABLE : BLX__NODE_KVM_UNUSABLE;
+	}
+	for (size_t i = 0; i < json_array_size(list) && i < BLX__HYPERVISORS_MAX; i++) {
+		copy_text(json_array_get(list, i),
+			engines->hypervisors[engines->hypervisors_count++], BLX_NAME_SIZE);
+	}
+	get_text(root, "processor", engines->processor, sizeof engines->processor);
+}
+
 static void get_answer(const json_t *root, struct blx__vmm_result *result)
 {
 	result->interfaces = count_interfaces(root);
@@ -174,6 +208,9 @@ static void get_answer(const json_t *root, struct blx__vmm_result *result)
 	get_text(root, "booted", result->booted, sizeof result->booted);
 	get_text(root, "missing", result->missing, sizeof result->missing);
 	get_storage(root, result);
+	result->engine = get_engine(json_object_get(root, "engine"));
+	get_text(root, "stamp", result->stamp, sizeof result->stamp);
+	get_engines(root, &result->engines);
 	get_text(root, "cold", result->cold, sizeof result->cold);
 	get_text(root, "key", result->key, sizeof result->key);
 	get_text(root, "sizes", result->sizes, sizeof result->sizes);

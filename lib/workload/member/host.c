@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workload/member/host.h"
 
+#include "core/base/assert.h"
+#include "store/record/table/fields.h"
+#include "store/record/table/same.h"
+
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
@@ -35,12 +39,11 @@ static const struct {
 	int how;
 	const char *name;
 } traces[] = {
-	{"/sys/fs/cgroup/cgroup.controllers", F_OK, "cgroup2"},
-	{"/dev/kvm", R_OK | W_OK, "kvm"},
-	{"/nix/store", F_OK, "nix"},
+	{"/sys/fs/cgroup/cgroup.controllers", F_OK, "cgroup2"}, {"/nix/store", F_OK, "nix"},
 	{"/run/systemd/system", F_OK, "systemd"},
 	{"/usr/bin/cloud-hypervisor", X_OK, "cloud-hypervisor"},
 	{"/usr/bin/qemu-system-x86_64", X_OK, "qemu"},
+	{"/dev/kvm", R_OK | W_OK, "kvm"}, /* the last one: see set_kvm() */
 };
 
 void blx__host_detect(struct blx__host *ret_info)
@@ -63,4 +66,59 @@ void blx__host_detect(struct blx__host *ret_info)
 			capability(ret_info, traces[i].name);
 		}
 	}
+}
+
+/* Returns the count if the host lacks it. */
+static size_t find_kvm(const struct blx__host *host)
+{
+	size_t i = 0;
+
+	while (i < host->capabilities_count && strcmp(host->capabilities[i], "kvm") != 0) {
+		i++;
+	}
+	return i;
+}
+
+/* "kvm" stays last, so the member and its helper give the same list. */
+static void set_kvm(struct blx__host *host, bool has_kvm)
+{
+	if (find_kvm(host) < host->capabilities_count) {
+		INVARIANT(find_kvm(host) == host->capabilities_count - 1);
+		memset(host->capabilities[--host->capabilities_count], 0, BLX_NAME_SIZE);
+	}
+	if (has_kvm) {
+		capability(host, "kvm");
+	}
+}
+
+void blx__host_add_engines(struct blx__host *host, const struct blx__host_engines *engines,
+	bool has_helper, const struct blx__host *record)
+{
+	bool is_own = has_helper && record->member == host->member;
+
+	if (engines != NULL && engines->kvm != BLX__NODE_KVM_UNKNOWN) {
+		host->kvm = engines->kvm;
+		host->hypervisors_count = engines->hypervisors_count;
+		memcpy(host->hypervisors, engines->hypervisors, sizeof host->hypervisors);
+		memcpy(host->processor, engines->processor, sizeof host->processor);
+	} else if (is_own) {
+		(void)blx__host_merge_engines(record, host);
+	}
+	if (host->kvm != BLX__NODE_KVM_UNKNOWN) {
+		set_kvm(host, host->kvm == BLX__NODE_KVM_USABLE);
+	} else if (is_own && engines == NULL && find_kvm(record) < record->capabilities_count) {
+		set_kvm(host, true);
+	}
+}
+
+bool blx__host_merge_engines(const struct blx__host *host, struct blx__host *record)
+{
+	static const char *const fields[] = {"kvm", "hypervisors", "processor", NULL};
+	bool is_same = blx__record_same_in(blx__record_of(BLX_RECORD_HOST), host, record, fields);
+
+	record->kvm = host->kvm;
+	record->hypervisors_count = host->hypervisors_count;
+	memcpy(record->hypervisors, host->hypervisors, sizeof record->hypervisors);
+	memcpy(record->processor, host->processor, sizeof record->processor);
+	return !is_same;
 }

@@ -19,6 +19,9 @@
 #include "store/record/table/replace.h"
 #include "cluster/shard/replica.h"
 #include "store/kv/path.h"
+#include "core/base/format.h"
+#include "store/record/cluster/settings.h"
+#include "workload/member/host.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -426,6 +429,23 @@ static bool may_claim(struct blx__group *group, const struct blx__host *record)
 	return may;
 }
 
+/* Returns true if the record changed. */
+static bool merge_all(struct blx__overseer *overseer, struct blx__host *record)
+{
+	const struct blx__tree *tree = blx__group_inside(overseer->group).tree;
+	BLX__CLEANUP_FREE struct blx__host *host = blx__memdup(overseer->host, sizeof *host);
+	bool has_changed;
+
+	if (host == NULL) {
+		return false;
+	}
+	blx__host_add_engines(
+		host, overseer->engines, overseer->steward->agent.vmm != NULL, record);
+	has_changed = blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_VM_FIT &&
+		      blx__host_merge_engines(host, record);
+	return merge(host, record) || has_changed;
+}
+
 static void look_at_own(struct blx__overseer *overseer)
 {
 	struct blx__group *group = overseer->group;
@@ -451,7 +471,8 @@ static void look_at_own(struct blx__overseer *overseer)
 	overseer->host->lagging_group = blx__steward_v5_lag(overseer->steward);
 	blx__steward_list_drivers(overseer->steward, overseer->host);
 	blx__node_address_of(blx__group_info(group)->identity->address, overseer->host->address);
-	if (may_claim(group, record) && (merge(overseer->host, record) || revision == 0)) {
+	if (may_claim(group, record) &&
+		(merge_all(overseer, record) || (revision == 0 && record->member != 0))) {
 		write_record(overseer, record, revision);
 	} else if (overseer->steward->workloads == NULL || overseer->host->drivers_count > 0) {
 		overseer->is_registering = false;

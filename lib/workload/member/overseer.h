@@ -18,11 +18,15 @@
 
 struct blx__group;
 
+struct blx__host_engines;
+
 struct blx__overseer {
 	struct blx__group *group; /* borrowed */
 	struct blx__hosts *hosts;
 	struct blx__steward *steward;
-	struct blx__host *host;      /* owned; NULL: this member is not a node */
+	struct blx__host *host; /* owned; NULL: this member is not a node */
+	/* Borrowed: what the host's helper has said. NULL: it has not been asked yet. */
+	const struct blx__host_engines *engines;
 	uint64_t looked_ns;          /* when the own record was last checked */
 	uint64_t lease_ns;           /* the configured length at that time */
 	bool writing;                /* a write of the own record is in flight */

@@ -25,6 +25,11 @@ microvm_host() {
 		systemd-tmpfiles --create --prefix=/run/log"
 }
 
+# microvm_kvm I: gives the host a /dev/kvm for mock runners, with the numbers of /dev/null.
+microvm_kvm() {
+	host_in "$1" sh -ec '[ -e /dev/kvm ] || mknod -m 660 /dev/kvm c 1 3; chgrp kvm /dev/kvm'
+}
+
 # microvm_image PATH: an empty disk for 13 minutes of stamps, which the user microvm may write.
 microvm_image() {
 	truncate -s 4M "$1"

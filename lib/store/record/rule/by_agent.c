@@ -19,7 +19,8 @@
 static const char *const source_fields[] = {"source_key", "booted", "sizes", "copied", "total",
 	"precopied", "sent", "cold", "copy_error", "source_process", "continued", "rebooted", NULL};
 static const char *const target_fields[] = {"answer", "answer_reason", "target_key", "address",
-	"received", "cold", "copy_error", "target_process", "continued", "rebooted", NULL};
+	"received", "cold", "copy_error", "target_process", "continued", "rebooted", "start_failed",
+	NULL};
 
 static int refuse(const struct blx__item *item, const char *node, blx_error *error)
 {
@@ -119,9 +120,16 @@ static bool migration_ok(
 static bool vm_ok(const struct blx__vm *before, const struct blx__vm *after, const char *node)
 {
 	static const char *const fields[] = {"storage", NULL};
+	static const char *const of_guest[] = {"kvm", "hypervisor", NULL};
+	const struct blx__record *of = blx__record_of(BLX_RECORD_VM);
 
-	return strcmp(before->host_node, node) == 0 && strcmp(after->storage.node, node) == 0 &&
-	       blx__record_same(blx__record_of(BLX_RECORD_VM), before, after, fields);
+	if (strcmp(before->host_node, node) != 0) {
+		return false;
+	}
+	return blx__record_same_in(of, before, after, of_guest)
+		       ? strcmp(after->storage.node, node) == 0 &&
+				 blx__record_same(of, before, after, fields)
+		       : blx__record_same(of, before, after, of_guest);
 }
 
 /* Decodes both records and compares them. BLX_ENOMEM. */

@@ -14,7 +14,7 @@ int blx__rule_check_migration(const struct change *change, const struct blx__mig
 		"error", "ended_at", "source_key", "booted", "sizes", "copied", "total", "sent",
 		"target_key", "address", "received", "cold", "copy_error", NULL};
 	static const char *const added[] = {
-		"source_process", "target_process", "continued", "rebooted", NULL};
+		"source_process", "target_process", "continued", "rebooted", "start_failed", NULL};
 	static const char *const fixed[] = {"service", "from", "to", "mode", "copy_disks", NULL};
 	static const struct blx__migration none;
 	const struct blx__record *of = blx__record_of(BLX_RECORD_MIGRATION);

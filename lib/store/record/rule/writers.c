@@ -16,7 +16,7 @@ static const char *const *const fields_of[] = {
 		"migration", "stop_agreed", "lease_epoch", "gate_digest", "node_maintenance",
 		"moved_from", "start_reason", "start_from", "node_members", "vm", "guest_address",
 		"receiver", "receiver_epoch", "copy_of", "copy_digest", "copy_base", "withdrawn",
-		"seen_node", "data_left", "failed_nodes"),
+		"seen_node", "data_left", "failed_nodes", "kvm", "hypervisor"),
 	[BLX__WRITER_HOST] = FIELDS("host_reason", "host_detail", "failures", "failures_before",
 		"waiver", "left", "data_stamp", "data_nodes", "data_accepted", "seen", "seen_at",
 		"seen_user", "seen_uid", "readiness", "loopback_only", "unreachable_ports",
@@ -35,7 +35,8 @@ static const char *const *const node_fields_of[] = {
 		"fenced_stop", "lease_fault", "unconfirmed", "lagging_group", "drain_result",
 		"drain_cause", "probation", "probation_cause", "lease_lapses"),
 	[BLX__WRITER_HOST] = FIELDS("member", "lease", "lease_boot", "shutting_down", "cpu",
-		"memory", "capabilities", "zone", "address", "drivers", "drivers_only", "fencing"),
+		"memory", "capabilities", "zone", "address", "drivers", "drivers_only", "fencing",
+		"kvm", "hypervisors", "processor"),
 	[BLX__WRITER_DERIVED] = FIELDS("status", "timestamp"),
 };
 

@@ -152,6 +152,19 @@ struct blx__node_member {
 	int64_t member;
 };
 
+/* What a VM needs of a node, and what a node has for VMs: vm/vm_fit.h. */
+#define BLX__HYPERVISORS_MAX 8
+
+enum blx__node_kvm { BLX__NODE_KVM_UNKNOWN, BLX__NODE_KVM_USABLE, BLX__NODE_KVM_UNUSABLE };
+
+enum blx__guest_kvm {
+	BLX__GUEST_KVM_UNKNOWN,
+	BLX__GUEST_KVM_REQUIRED, /* the guest has KVM, and its runner cannot emulate */
+	BLX__GUEST_KVM_USED,     /* it has KVM, and its runner emulates on a host without */
+	BLX__GUEST_KVM_LOST,     /* it is emulated, and has had KVM before */
+	BLX__GUEST_KVM_UNUSED    /* it is emulated */
+};
+
 #define BLX__FAILED_NODES_MAX 8
 
 /* A node on which a service has failed (service/failed_nodes.h). */
@@ -315,6 +328,8 @@ struct blx__service {
 	struct blx__node_member node_members[BLX__NODE_MEMBERS_MAX];
 	size_t failed_nodes_count;
 	struct blx__failed_node failed_nodes[BLX__FAILED_NODES_MAX]; /* oldest first */
+	int kvm; /* these two follow from those of its VM */
+	int hypervisor;
 	int vm; /* 1: the leader derives this service from the VM of the same name */
 	char guest_address[BLX__IP_TEXT_SIZE]; /* that has the VM's ports; empty: the host has them
 						*/
@@ -450,6 +465,11 @@ struct blx__host {
 	size_t drivers_count;
 	char drivers[BLX_DRIVERS_MAX][BLX_DRIVER_NAME_SIZE];
 	int drivers_only; /* 1: it runs no units */
+	/* As the user of VMs sees the host. Written by its member. */
+	int kvm; /* enum blx__node_kvm. Unknown: it has reported none of these */
+	size_t hypervisors_count;
+	char hypervisors[BLX__HYPERVISORS_MAX][BLX_NAME_SIZE]; /* on PATH: "qemu 7.2.22" */
+	char processor[BLX_NAME_SIZE];
 	/* Why the host has no lease that it can use; empty: it has one. Written by the leader. */
 	char lease_fault[BLX__LEASE_FAULT_SIZE];
 	/* These three are written by the leader (leader/decide/probation.h). */
@@ -569,6 +589,9 @@ struct blx__vm {
 	size_t scratch_count;     /* volumes whose content need not follow the VM */
 	char scratch[BLX__DISKS_MAX][BLX__DETAIL_MAX];
 	struct blx__vm_storage storage;
+	/* Of its last guest. Written by that guest's host. */
+	int kvm;        /* enum blx__guest_kvm */
+	int hypervisor; /* that its runner takes from PATH, in blx__hypervisor_names; 0: none */
 	/* As in a service. */
 	int64_t priority;
 	int64_t stop_timeout;
@@ -654,6 +677,7 @@ struct blx__migration {
 	char target_key[BLX__COPY_KEY_SIZE];
 	char address[BLX__DETAIL_MAX]; /* where it listens; only the helper reads it */
 	int received;
+	int start_failed; /* 1: copy_error says why the hypervisor has not started there */
 	/* Written by either. */
 	char cold[BLX__DETAIL_MAX];       /* why the VM cannot move live; empty: it may */
 	char copy_error[BLX__DETAIL_MAX]; /* why the copy has failed; empty: it has not */

@@ -44,6 +44,8 @@ static const struct blx__record fencing_record =
 static const char *const probations[] = {
 	"None", "Warned", "Flapping", "Fencing", "Recovering", NULL};
 
+static const char *const node_kvms[] = {"Unknown", "Usable", "Unusable", NULL};
+
 static const struct blx__field node_fields[] = {
 	{ENUM(struct blx__host, status, node_statuses), ALWAYS},
 	{TEXTS(struct blx__host, capabilities)},
@@ -87,6 +89,9 @@ static const struct blx__field node_fields[] = {
 	{ENUM(struct blx__host, probation, probations), ADDED(BLX__FORMAT_HOST_PROBATION)},
 	{TEXT(struct blx__host, probation_cause), ADDED(BLX__FORMAT_HOST_PROBATION)},
 	{COUNTER(struct blx__host, lease_lapses), ADDED(BLX__FORMAT_HOST_PROBATION)},
+	{ENUM(struct blx__host, kvm, node_kvms), ADDED(BLX__FORMAT_VM_FIT)},
+	{TEXTS(struct blx__host, hypervisors), ADDED(BLX__FORMAT_VM_FIT)},
+	{TEXT(struct blx__host, processor), ADDED(BLX__FORMAT_VM_FIT)},
 };
 
 static const struct blx__field use_fields[] = {
@@ -242,6 +247,7 @@ static const struct blx__field migration_fields[] = {
 	{BOOL(struct blx__migration, continued), ADDED(BLX__FORMAT_HOST_REPORTS)},
 	{BOOL(struct blx__migration, rebooted), ADDED(BLX__FORMAT_HOST_REPORTS)},
 	{BOOL(struct blx__migration, precopied), ADDED(BLX__FORMAT_DATA)},
+	{BOOL(struct blx__migration, start_failed), ADDED_ORDER(BLX__FORMAT_VM_FIT)},
 };
 
 static const char *const token_roles[] = {"voter", "learner", "client", "region", NULL};

@@ -11,6 +11,7 @@
 #include "store/record/service/program.h"
 #include "store/record/table/structs.h"
 #include "store/record/table/types_impl.h"
+#include "store/record/vm/vm_fit.h"
 
 #define SERVICE struct blx__service
 #define VM      struct blx__vm
@@ -231,6 +232,7 @@ static const struct blx__record outcome_record = PART("an outcome", OUTCOME, out
 /* ---- a service ------------------------------------------------------------------ */
 
 static const char *const readinesses[] = {"Unknown", "Ready", "NotReady", NULL};
+static const char *const guest_kvms[] = {"Unknown", "Required", "Used", "Lost", "Unused", NULL};
 static const char *const waivers[] = {"None", "Granted", "InEffect", "HostOff", "Untraced", NULL};
 static const char *const start_reasons[] = {
 	"Unknown", "Request", "Restart", "Migration", "HandOver", "Failover", NULL};
@@ -350,6 +352,9 @@ static const struct blx__field service_fields[] = {
 		HARMLESS},
 	{OBJECTS(SERVICE, failed_nodes, &failed_node_record), ADDED(BLX__FORMAT_SERVICE_FAILURES),
 		HARMLESS},
+	{ENUM(SERVICE, kvm, guest_kvms), ADDED_ORDER(BLX__FORMAT_VM_FIT), HARMLESS},
+	{ENUM(SERVICE, hypervisor, blx__hypervisor_names), ADDED_ORDER(BLX__FORMAT_VM_FIT),
+		HARMLESS},
 	{BOOL(SERVICE, vm), HARMLESS},
 	{TEXT(SERVICE, guest_address), ADDED(BLX__FORMAT_CHECKS), HARMLESS},
 	{TEXT(SERVICE, receiver), HARMLESS},
@@ -425,6 +430,8 @@ static const struct blx__field vm_fields[] = {
 	{TEXTS(VM, scratch), ADDED(BLX__FORMAT_VOLUMES), HARMLESS,
 		DEFINED("Disks whose content need not follow the VM.")},
 	{OBJECT(VM, storage, &storage_record), ADDED(BLX__FORMAT_VOLUMES), HARMLESS},
+	{ENUM(VM, kvm, guest_kvms), ADDED_ORDER(BLX__FORMAT_VM_FIT), HARMLESS},
+	{ENUM(VM, hypervisor, blx__hypervisor_names), ADDED_ORDER(BLX__FORMAT_VM_FIT), HARMLESS},
 	{PRIORITY(VM)},
 	{MS(VM, stop_timeout, DAY_MS), HARMLESS,
 		DEFINED("The time to shut down before it is killed. Default: 15s.")},

@@ -54,6 +54,7 @@ struct blx__agent_survey {
 	uint64_t revision;       /* that the last job was given */
 	uint64_t again_ns;       /* when that revision may get another job */
 	uint64_t settled;        /* a revision that needs no job */
+	uint32_t settled_pid;    /* the hypervisor that this revision describes; 0: none */
 };
 
 /* The ports of a service that another server may have. */

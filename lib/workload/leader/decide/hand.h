@@ -225,9 +225,9 @@ void blx__hand_arrive(struct blx__hand *hand);
 bool blx__hand_choose(const struct blx__hand *hand, const char *avoid, char ret_node[BLX_NAME_SIZE],
 	struct blx__why *ret_why);
 
-/* Notes that the service has failed on its last node, which placement then takes last
+/* Notes that the service has failed on the node, which placement then takes last
  * (service/failed_nodes.h). False: the record stays as it is. */
-bool blx__hand_note_failure(struct blx__hand *hand, const char *detail);
+bool blx__hand_note_failure(struct blx__hand *hand, const char *node, const char *detail);
 
 /* Returns the reasons against the node, as bits of enum blx__plan_reason. All bits are set if
  * there is no such node. */

@@ -120,17 +120,16 @@ bool blx__hand_choose(const struct blx__hand *hand, const char *avoid, char ret_
 	return found;
 }
 
-bool blx__hand_note_failure(struct blx__hand *hand, const char *detail)
+bool blx__hand_note_failure(struct blx__hand *hand, const char *node, const char *detail)
 {
 	const struct blx__scene *scene = hand->scene;
-	struct blx__service *service = hand->service;
 
 	if (blx__setting_of(scene->tree, BLX__SETTING_VERSION) < BLX__FORMAT_SERVICE_FAILURES ||
-		service->seen_node[0] == '\0' || blx__host_is_former(service->seen_node)) {
+		node[0] == '\0' || blx__host_is_former(node)) {
 		return false;
 	}
 	blx__service_add_failed_node(
-		service, blx__failed_node_of(service->seen_node, scene->time_ns, detail));
+		hand->service, blx__failed_node_of(node, scene->time_ns, detail));
 	return true;
 }
 

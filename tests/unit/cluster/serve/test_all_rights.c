@@ -144,7 +144,7 @@ Test(all_rights, each_field_of_a_node_has_a_decision)
 		"fenced_stop shutting_down drivers drivers_only lease_fault copy_data "
 		"lagging_group "
 		"unconfirmed lease_boot drain_result drain_cause former_units_off "
-		"probation probation_cause lease_lapses");
+		"probation probation_cause lease_lapses kvm hypervisors processor");
 }
 
 /* Without replace_disks, a copy overwrites only what an earlier copy has left. */
@@ -156,5 +156,6 @@ Test(all_rights, each_field_of_a_migration_has_a_decision)
 		"error_reason error ended_at result services mode copy_disks bandwidth downtime "
 		"copy_timeout source_key booted sizes copied total sent target_key address "
 		"received "
-		"cold copy_error source_process target_process continued rebooted precopied");
+		"cold copy_error source_process target_process continued rebooted precopied "
+		"start_failed");
 }

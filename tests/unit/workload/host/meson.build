@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['agent', 'agent_address', 'agent_found', 'agent_inherited', 'agent_list', 'agent_probe', 'crash', 'hosts', 'lease_fault',
+foreach name : ['agent', 'agent_address', 'agent_found', 'agent_inherited', 'agent_list', 'agent_probe', 'crash', 'host_engines', 'hosts', 'lease_fault',
                 'lease_length', 'shutdown', 'vmm_socket']
   test('unit-host-' + name,
     executable('test-host-' + name, files('test_' + name + '.c'),

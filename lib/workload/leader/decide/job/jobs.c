@@ -96,7 +96,8 @@ static void end_run(struct step *step, struct blx__run *run, int state, const ch
 /* The next attempt and the next run then prefer another node. */
 static void blame_node(struct step *step, const char *detail)
 {
-	step->changes_service |= blx__hand_note_failure(&step->hand, detail);
+	step->changes_service |=
+		blx__hand_note_failure(&step->hand, step->hand.service->seen_node, detail);
 }
 
 /* Like end_run(), unless another attempt follows. A loss says nothing about the job on its node. */

@@ -189,7 +189,8 @@ static void revoke(const struct blx__scene *scene, const struct blx__scene_servi
 	if (blx__hand_begin(&hand, scene, service->name)) {
 		/* The node of a floating address follows from the copies. */
 		if (reason == BLX_REASON_FAILED_TOO_OFTEN && !service->is_vip) {
-			(void)blx__hand_note_failure(&hand, hand.service->detail);
+			(void)blx__hand_note_failure(
+				&hand, hand.service->seen_node, hand.service->detail);
 		}
 		blx__service_revoke(hand.service);
 		blx__explanations_clear(hand.service);

@@ -198,6 +198,7 @@ struct blx__scene_migrated {
 	int64_t ended_at;
 	bool failed; /* and the leader had planned it */
 	bool copy_failed;
+	bool was_cold; /* it could not keep the guest of a VM running, or has not */
 };
 
 /* The placement record, from which clients read where a service is. */

@@ -285,6 +285,8 @@ static int take_migrated(const struct blx__item *item, void *entry)
 		copy_name(migrated->to, record.to);
 		migrated->ended_at = record.ended_at;
 		migrated->copy_failed = record.error_reason == BLX_REASON_COPY_FAILED;
+		migrated->was_cold = record.mode == BLX_MIGRATION_COLD || record.cold[0] != '\0' ||
+				     record.rebooted;
 		migrated->failed = record.error_reason != BLX_REASON_NONE &&
 				   record.error_reason != BLX_REASON_NODE_DRAINED &&
 				   blx__migration_is_planned(&record);

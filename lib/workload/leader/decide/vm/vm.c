@@ -33,6 +33,7 @@
 #include "store/record/table/same.h"
 #include "store/record/service/unit_of.h"
 #include "store/record/vm/vm.h"
+#include "store/record/vm/vm_fit.h"
 #include "store/record/vm/vm_storage.h"
 #include "store/record/service/outcome.h"
 #include "store/record/service/start_order.h"
@@ -257,6 +258,7 @@ static void derive(struct step *step)
 	}
 	service->wanted = vm->wanted;
 	blx__vm_derive(vm, service);
+	blx__vm_derive_needs(vm, service);
 	if (step->hand.scene->has_unit_reports) {
 		blx__vm_derive_readiness(vm, service);
 	}
