@@ -38,7 +38,8 @@ enum cluster_fault {
 	CLUSTER_BREAKS_COPIES,
 	CLUSTER_DISK_IS_FULL,
 	CLUSTER_HIDES_STATUS, /* its hypervisor does not tell which process runs */
-	CLUSTER_PREPARE_HANGS
+	CLUSTER_PREPARE_HANGS,
+	CLUSTER_MOVES_COLD /* its runner cannot move live */
 };
 
 void cluster_init(void);

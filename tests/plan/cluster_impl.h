@@ -61,6 +61,7 @@ struct unit {
 	bool paused;   /* its process has no guest that runs */
 	uint64_t copy; /* the epoch of the copy that it waits for, or has; 0: none */
 	bool has_copy;
+	bool may_emulate; /* its runner, on a host without KVM */
 	bool has_tap; /* each start brings it up, also one that fails; only a stop takes it down */
 	unsigned boots;
 	struct blx__vmm_call *asked[CALLS_MAX];
@@ -86,6 +87,7 @@ struct host {
 	bool is_outdated; /* its member takes its replica for that */
 	bool lacks_carrier;
 	bool lacks_link;
+	int kvm; /* enum blx__node_kvm, as its helper finds it. Unknown: the helper is too old */
 	bool has_old_agentd; /* which cannot prepare a stop */
 	bool is_upgrading;
 	uint64_t holder; /* of its last hold */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The hypervisors of a host of cluster.h. */
 #include "cluster_impl.h"
+#include "story.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -69,6 +70,33 @@ static void name_process(const struct unit *unit, struct blx__vmm_call *call)
 	}
 }
 
+static struct blx__vmm_engine engine_of(const struct host *host, const struct unit *unit)
+{
+	if (host->kvm == BLX__NODE_KVM_UNKNOWN) {
+		return (struct blx__vmm_engine){.kvm = BLX__GUEST_KVM_UNKNOWN};
+	}
+	return (struct blx__vmm_engine){
+		.kvm = unit->may_emulate ? BLX__GUEST_KVM_USED : BLX__GUEST_KVM_REQUIRED,
+		.hypervisor = blx__hypervisor_of("qemu"),
+		.lacks_kvm = host->kvm == BLX__NODE_KVM_UNUSABLE,
+		.passes_cpu = true};
+}
+
+void vmm_set_kvm(const char *name, bool is_usable)
+{
+	known_host(name)->kvm = is_usable ? BLX__NODE_KVM_USABLE : BLX__NODE_KVM_UNUSABLE;
+}
+
+void vmm_allow_emulation(char **args)
+{
+	char full[BLX_UNIT_NAME_SIZE];
+
+	(void)snprintf(full, sizeof full, "microvm@%s.service", args[0]);
+	for (unsigned i = 0; i < world.count; i++) {
+		unit_of(&world.hosts[i], full)->may_emulate = true;
+	}
+}
+
 static int tell_status(const struct unit *unit, struct blx__vmm_call *call)
 {
 	name_process(unit, call);
@@ -88,6 +116,9 @@ static int answer(const struct host *host, struct unit *unit, struct blx__vmm_ca
 		call->result = (struct blx__vmm_result){.hash = "h1", .booted = "h1", .key = "k"};
 		call->result.hash[1] = unit->fault == CLUSTER_HAS_NEW_RUNNER ? '2' : '1';
 		call->result.interfaces = unit->fault == CLUSTER_HAS_FIXED_MAC;
+		call->result.engine = engine_of(host, unit);
+		(void)strcpy(call->result.cold,
+			unit->fault == CLUSTER_MOVES_COLD ? "it has shares" : "");
 		return 0;
 	case BLX__VMM_PREPARE:
 		return unit->fault == CLUSTER_PREPARE_FAILS ? BLX_EIO
@@ -103,6 +134,7 @@ static int answer(const struct host *host, struct unit *unit, struct blx__vmm_ca
 		name_process(unit, call);
 		return !unit->has_copy;
 	case BLX__VMM_STATUS:
+		call->result.engine = engine_of(host, unit);
 		return tell_status(unit, call);
 	case BLX__VMM_SEND:
 		return send_guest(unit, call);

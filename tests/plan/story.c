@@ -403,6 +403,35 @@ static void write_node(char **args)
 	put("nodes", args[0], record);
 }
 
+/* The stories have no members, which would write the record. */
+static void report_kvm(const char *host, bool is_usable)
+{
+	vmm_set_kvm(host, is_usable);
+	change("nodes", host, "hypervisors", json_pack("[s]", "qemu 7.2.22"));
+	change("nodes", host, "kvm", json_string(is_usable ? "Usable" : "Unusable"));
+}
+
+static void give_kvm(char **args)
+{
+	report_kvm(args[0], true);
+}
+
+static void take_kvm(char **args)
+{
+	report_kvm(args[0], false);
+}
+
+static void take_kvm_unreported(char **args)
+{
+	vmm_set_kvm(args[0], false);
+}
+
+static void report_hypervisor(char **args)
+{
+	change("nodes", args[0], "hypervisors",
+		json_pack("[o]", json_sprintf("%s %s", args[1], args[2])));
+}
+
 static void set_node_address(char **args)
 {
 	change("nodes", args[0], "address", json_string(args[1]));
@@ -717,6 +746,7 @@ static const struct {
 	{"given * is not installed on *", CLUSTER_IS_NOT_INSTALLED},
 	{"given * has a new runner on *", CLUSTER_HAS_NEW_RUNNER},
 	{"given * has a fixed MAC on *", CLUSTER_HAS_FIXED_MAC},
+	{"given * moves only cold from *", CLUSTER_MOVES_COLD},
 	{"given * cannot be prepared on *", CLUSTER_PREPARE_FAILS},
 	{"given * is prepared slowly on *", CLUSTER_PREPARE_HANGS},
 	{"given the calls for * wait on *", CLUSTER_CALLS_WAIT},
@@ -818,6 +848,11 @@ static const struct script_command phrases[] = {
 	{"when an operator gives * up", give_up},
 	{"when the maintenance of * begins", begin_maintenance},
 	{"when the maintenance of * ends", end_maintenance},
+	{"when host * has KVM", give_kvm},
+	{"when host * has no KVM", take_kvm},
+	{"when host * has no KVM, and has not reported that", take_kvm_unreported},
+	{"when host * reports the hypervisor * *", report_hypervisor},
+	{"given the runner of * may emulate", vmm_allow_emulation},
 	{"when host * is cut off", cut},
 	{"when host * is back", mend},
 	{"when host * loses its carrier", lose_carrier},

@@ -44,6 +44,10 @@ bool data_dir_has_writes(char **args);
 bool data_dir_has_state(char **args);
 bool data_dir_has_serial(char **args);
 
+/* hypervisors.c */
+void vmm_set_kvm(const char *name, bool is_usable);
+void vmm_allow_emulation(char **args);
+
 /* jobs.c */
 void job_define(char **args);
 void job_run(char **args);

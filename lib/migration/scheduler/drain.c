@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
+#include "migration/scheduler/target.h"
 #include "workload/leader/decide/colocation/members.h"
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/place/service.h"
@@ -13,7 +14,6 @@
 #include "workload/leader/decide/stop_order.h"
 #include "placement/place.h"
 #include "store/kv/slots.h"
-#include "store/record/service/data_move.h"
 #include "store/record/service/explanation.h"
 
 #include <inttypes.h>
@@ -27,9 +27,6 @@
  * on a dead link has nothing to lose. */
 #define AGAIN_AFTER_NS     (30 * BLX__NS_PER_S)
 #define NO_CARRIER_WAIT_NS (5 * BLX__NS_PER_S)
-
-/* How long a failed migration counts against its target. */
-#define SHUN_NS (3600 * BLX__NS_PER_S)
 
 static bool can_migrate(const struct blx__scene_service *service)
 {
@@ -56,77 +53,6 @@ static bool went_wrong(
 		}
 	}
 	return false;
-}
-
-/* Returns when a planned migration of the service to the node last failed. 0: not recently. */
-static int64_t failed_at(
-	const struct blx__scene *scene, const struct blx__scene_service *service, const char *node)
-{
-	int64_t last = 0;
-
-	for (size_t i = 0; i < scene->migrated_count; i++) {
-		const struct blx__scene_migrated *migrated = scene->migrated[i];
-
-		if (migrated->failed && migrated->ended_at > last &&
-			scene->time_ns - migrated->ended_at < SHUN_NS &&
-			strcmp(migrated->to, node) == 0 &&
-			blx__colocation_has(scene, service, migrated->service)) {
-			last = migrated->ended_at;
-		}
-	}
-	return last;
-}
-
-/* Placement would choose the same broken target again, and each try stops the service. So the
- * nodes that fit take turns after a failure. */
-static bool choose_target(const struct blx__scene *scene, const struct blx__scene_service *service,
-	char ret_node[BLX_NAME_SIZE])
-{
-	int64_t oldest;
-
-	if (!blx__choose_other(scene, service, ret_node)) {
-		return false;
-	}
-	oldest = failed_at(scene, service, ret_node);
-	for (size_t i = 0; oldest != 0 && i < scene->nodes_count; i++) {
-		const char *node = scene->nodes[i]->name;
-		int64_t at = failed_at(scene, service, node);
-
-		if (at < oldest && strcmp(node, service->owner) != 0 &&
-			blx__is_alternative(scene, service, node)) {
-			(void)snprintf(ret_node, BLX_NAME_SIZE, "%s", node);
-			oldest = at;
-		}
-	}
-	return true;
-}
-
-/* The same for a drain that takes local data along. False also if the service has none. */
-static bool choose_for_copy(const struct blx__scene *scene,
-	const struct blx__scene_service *service, char ret_node[BLX_NAME_SIZE])
-{
-	const struct blx__scene_node *from = blx__scene_owner_of(scene, service);
-	struct blx__hand hand;
-	struct blx__why why;
-	bool is_found;
-
-	if (!service->has_data || from == NULL || !from->draining || !from->copies_data ||
-		!blx__hand_begin(&hand, scene, service->name)) {
-		return false;
-	}
-	hand.ignores_data = true;
-	is_found = blx__data_may_move(hand.name, hand.service, service->owner, why.text) &&
-		   blx__hand_choose(&hand, service->owner, ret_node, &why);
-	for (size_t i = 0; is_found && i < scene->nodes_count; i++) {
-		const char *node = scene->nodes[i]->name;
-
-		if (failed_at(scene, service, node) < failed_at(scene, service, ret_node) &&
-			strcmp(node, service->owner) != 0 && blx__hand_fits(&hand, node, &why)) {
-			memcpy(ret_node, node, BLX_NAME_SIZE);
-		}
-	}
-	blx__hand_drop(&hand);
-	return is_found;
 }
 
 /* An id starts with the time. The revision of the look and the index among its moves put those of
@@ -163,15 +89,14 @@ static bool plan_migration(const struct blx__scene *scene, struct blx__moves *mo
 {
 	BLX__CLEANUP_FREE struct blx__migration *migration = blx__malloc(sizeof *migration);
 	char id[BLX_NAME_SIZE];
-	char node[BLX_NAME_SIZE];
+	struct blx__target target;
 	struct blx__hand hand;
-	bool copies_data = choose_for_copy(scene, service, node);
 
 	PRE(service->owner[0] != '\0');
 	PRE(service->migration[0] == '\0'); /* one at a time */
 
 	if (migration == NULL || blx__moves_full(moves) ||
-		!(copies_data || choose_target(scene, service, node)) ||
+		!blx__target_choose(scene, service, &target) ||
 		!blx__hand_begin(&hand, scene, service->name)) {
 		return false;
 	}
@@ -179,8 +104,9 @@ static bool plan_migration(const struct blx__scene *scene, struct blx__moves *mo
 		blx__colocation_note_planned(scene, service);
 	}
 	make_id(scene, moves, service->name, id);
-	fill(scene, service, node, reason, migration);
-	migration->copy_disks = copies_data;
+	fill(scene, service, target.node, reason, migration);
+	migration->copy_disks = target.copies_data;
+	migration->mode = target.is_live_only ? BLX_MIGRATION_LIVE : BLX_MIGRATION_AUTO;
 	blx__hand_put(&hand, BLX_RECORD_MIGRATION, id, migration, 0);
 	blx__hand_end(&hand, moves, NULL);
 	return true;
@@ -223,17 +149,20 @@ static const struct blx__scene_service *next_to_leave(const struct blx__scene *s
 	return next;
 }
 
-const char *blx__drain_obstacle(
-	const struct blx__scene *scene, const struct blx__scene_service *service)
+const char *blx__drain_obstacle(const struct blx__scene *scene,
+	const struct blx__scene_service *service, char space[BLX__DETAIL_MAX])
 {
-	char node[BLX_NAME_SIZE];
+	bool waits = went_wrong(scene, service, AGAIN_AFTER_NS);
+	struct blx__target target;
 
-	if (went_wrong(scene, service, AGAIN_AFTER_NS)) {
-		return "has failed to migrate, and will try again";
-	}
-	if ((can_migrate(service) && choose_for_copy(scene, service, node)) ||
-		blx__choose_other(scene, service, node)) {
+	if (blx__target_choose(scene, service, &target) && !waits) {
 		return NULL;
+	}
+	if (target.caveat[0] != '\0') {
+		return memcpy(space, target.caveat, BLX__DETAIL_MAX);
+	}
+	if (waits) {
+		return "has failed to migrate, and will try again";
 	}
 	return service->has_data ? "fits on no other node that has its data, or may get a copy"
 				 : "fits on no other node";
@@ -249,6 +178,7 @@ bool blx__drain_will_leave(
 						   : NULL;
 	const struct blx__scene_migration *migration =
 		blx__roll_find(&scene->rolls[BLX__SCENE_MIGRATIONS], service->migration);
+	char space[BLX__DETAIL_MAX];
 
 	if (migration != NULL) {
 		return strcmp(migration->record.from, node) == 0;
@@ -265,7 +195,7 @@ bool blx__drain_will_leave(
 	if (deployment != NULL) {
 		return !deployment->notes->is_waiting && !service->is_suspended;
 	}
-	return can_migrate(service) && blx__drain_obstacle(scene, service) == NULL;
+	return can_migrate(service) && blx__drain_obstacle(scene, service, space) == NULL;
 }
 
 static void plan_drains(const struct blx__scene *scene, struct blx__relocations relocations,

@@ -13,6 +13,7 @@
 #include "migration/scheduler/drain.h"
 #include "store/record/service/on_node.h"
 #include "store/record/service/use.h"
+#include "store/record/table/names.h"
 #include "workload/leader/decide/colocation/members.h"
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/scene/scene_index.h"
@@ -61,7 +62,8 @@ static enum blx__presence presence_of(const struct blx__scene *scene,
 
 /* Returns why the service stays on its node until an operator acts; NULL: it will leave. */
 static const char *obstacle_of_placed(const struct blx__scene *scene,
-	const struct blx__scene_service *service, const struct blx__scene_node *node)
+	const struct blx__scene_service *service, const struct blx__scene_node *node,
+	char space[BLX__DETAIL_MAX])
 {
 	const struct blx__scene_deployment *deployment =
 		blx__scene_has_deployment(service) ? blx__scene_deployment_of(scene, service)
@@ -91,7 +93,7 @@ static const char *obstacle_of_placed(const struct blx__scene *scene,
 	if (service->state == BLX_SERVICE_STARTING) {
 		return service->reason != BLX_REASON_NONE ? "does not finish its start" : NULL;
 	}
-	return blx__drain_obstacle(scene, service);
+	return blx__drain_obstacle(scene, service, space);
 }
 
 static const char *obstacle_of_moving(const struct blx__scene_service *service)
@@ -112,19 +114,23 @@ static void add_service(const struct blx__scene *scene, const struct blx__scene_
 	const struct blx__scene_node *node, struct outcome *outcome)
 {
 	enum blx__presence presence = presence_of(scene, service, node);
+	char space[BLX__DETAIL_MAX];
 	const char *obstacle;
 
 	if (presence == BLX__PRESENCE_NONE) {
 		return;
 	}
-	obstacle = presence == BLX__PRESENCE_PLACED ? obstacle_of_placed(scene, service, node)
-						    : obstacle_of_moving(service);
+	obstacle = presence == BLX__PRESENCE_PLACED
+			   ? obstacle_of_placed(scene, service, node, space)
+			   : obstacle_of_moving(service);
 	if (obstacle == NULL) {
 		*outcome = (struct outcome){.result = BLX__RESULT_PENDING};
 	} else if (outcome->result == BLX__RESULT_DONE) {
 		outcome->result = BLX__RESULT_FAILED;
-		(void)snprintf(
-			outcome->cause, sizeof outcome->cause, "%s %s", service->name, obstacle);
+		if (snprintf(outcome->cause, sizeof outcome->cause, "%s %s", service->name,
+			    obstacle) >= (int)sizeof outcome->cause) {
+			blx__text_cut_whole(outcome->cause);
+		}
 	}
 }
 

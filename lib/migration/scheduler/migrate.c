@@ -252,26 +252,43 @@ static void look_at_preparing(struct blx__migration_step *step)
 
 /* ---- Copying and Stopping ------------------------------------------------------------------- */
 
+/* Finishes a step that has begun. */
+static void turn_back(
+	struct blx__migration_step *step, int reason, const char *why, const char *detail)
+{
+	blx__migration_set_error(step, reason, BLX__TEXT_MIGRATION_FAILED ": %s%s", why, detail);
+	if (blx__data_copy_is_final(step)) {
+		blx__data_copy_stay(step);
+		return;
+	}
+	if (step->record->state == BLX_MIGRATION_STARTING &&
+		step->service->wanted == BLX_SERVICE_RUNNING) {
+		blx__live_lose(step->scene, step->record);
+	}
+	if (is(step->hand.service->owner, step->record->to)) {
+		blx__service_revoke(step->hand.service);
+	}
+	blx__service_drop_copy(step->hand.service);
+	blx__migration_enter(step, BLX_MIGRATION_ROLLING_BACK);
+	blx__migration_finish(step, NULL);
+}
+
 static void roll_back(
 	struct blx__migration_step *step, int reason, const char *why, const char *detail)
 {
 	if (blx__migration_begin(step)) {
-		blx__migration_set_error(
-			step, reason, BLX__TEXT_MIGRATION_FAILED ": %s%s", why, detail);
-		if (blx__data_copy_is_final(step)) {
-			blx__data_copy_stay(step);
-			return;
+		turn_back(step, reason, why, detail);
+	}
+}
+
+/* The target has tried to start the service. A VM remembers that, for target.h. */
+static void roll_back_attempt(struct blx__migration_step *step, const char *detail)
+{
+	if (blx__migration_begin(step)) {
+		if (step->service->vm) {
+			(void)blx__hand_note_failure(&step->hand, step->record->to, detail);
 		}
-		if (step->record->state == BLX_MIGRATION_STARTING &&
-			step->service->wanted == BLX_SERVICE_RUNNING) {
-			blx__live_lose(step->scene, step->record);
-		}
-		if (is(step->hand.service->owner, step->record->to)) {
-			blx__service_revoke(step->hand.service);
-		}
-		blx__service_drop_copy(step->hand.service);
-		blx__migration_enter(step, BLX_MIGRATION_ROLLING_BACK);
-		blx__migration_finish(step, NULL);
+		turn_back(step, BLX_REASON_START_FAILED, BLX__TEXT_START_FAILED, detail);
 	}
 }
 
@@ -308,6 +325,8 @@ static void look_at_copying(struct blx__migration_step *step)
 		roll_back(step, BLX_REASON_ABORTED, "aborted by an operator", "");
 	} else if (blx__migration_is_overruled(step, &why)) {
 		roll_back(step, why.reason, why.text, "");
+	} else if (record->start_failed) {
+		roll_back_attempt(step, record->copy_error);
 	} else if (record->copy_error[0] != '\0') {
 		roll_back_copy(step, record->copy_error);
 	} else if (!runs_at(step, record->from) ||
@@ -414,16 +433,16 @@ static void look_at_starting(struct blx__migration_step *step)
 		service = blx__malloc(sizeof *service);
 		if (service != NULL && blx__scene_read(step->scene, BLX_RECORD_SERVICE,
 					       record->service, service, &revision) == 0) {
-			roll_back_start(step, service->seen == BLX_SERVICE_RUNNING &&
-							      service->reason == BLX_REASON_NONE
-						      ? "it did not get ready in time"
-						      : service->detail);
+			roll_back_attempt(step, service->seen == BLX_SERVICE_RUNNING &&
+								service->reason == BLX_REASON_NONE
+							? "it did not get ready in time"
+							: service->detail);
 			blx__free(service->extra);
 		}
 	} else if (blx__scene_is_leaving(step->scene, record->to)) {
 		roll_back_start(step, "it is lost");
 	} else if (is_late(step)) {
-		roll_back_start(step, "it did not run in time");
+		roll_back_attempt(step, "it did not run in time");
 	}
 }
 
