@@ -35,7 +35,8 @@ bool sim_vm_may_live_on(const struct sim_member *host, unsigned unit)
 {
 	const struct sim_site *site = site_of(host, unit);
 
-	return site == NULL || sim_vm_has_capacity_on(site->vm, host->name[0]);
+	return site == NULL ||
+	       (sim_vm_has_capacity_on(site->vm, host->name[0]) && !sim_site_is_unfit(site));
 }
 
 struct sim_restart sim_vm_last_fault(const struct sim_cluster *cluster, unsigned unit)

@@ -48,6 +48,8 @@ enum sim_mutation {
 				      copy */
 	SIM_MUTATE_UNSENT,         /* the leader hands a VM over on the word of the target alone */
 	SIM_MUTATE_HIDE_REBOOT,    /* a live migration succeeds although its guest has booted */
+	SIM_MUTATE_FORGET_TARGET,  /* the leader forgets that a target has failed to start a VM */
+	SIM_MUTATE_LOSE_KVM,       /* a drain takes a guest with KVM to a node without */
 	SIM_MUTATE_LOST_DECISION,  /* a home commits, and does not store its decision */
 	SIM_MUTATE_EARLY_UNLOCK,   /* writers pass the locks of a part that is not finished */
 	SIM_MUTATE_BLIND_READ,     /* linearizable reads do */

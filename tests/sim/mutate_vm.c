@@ -47,6 +47,26 @@ bool __wrap_blx__scene_is_fenced(
 	       __real_blx__scene_is_fenced(scene, service, node);
 }
 
+__typeof__(blx__hand_note_failure) __real_blx__hand_note_failure;
+__typeof__(blx__hand_note_failure) __wrap_blx__hand_note_failure;
+
+bool __wrap_blx__hand_note_failure(struct blx__hand *hand, const char *node, const char *detail)
+{
+	return sim_mutations.which != SIM_MUTATE_FORGET_TARGET &&
+	       __real_blx__hand_note_failure(hand, node, detail);
+}
+
+__typeof__(blx__vm_fit) __real_blx__vm_fit;
+__typeof__(blx__vm_fit) __wrap_blx__vm_fit;
+
+enum blx__vm_fit __wrap_blx__vm_fit(struct blx__vm_needs needs, struct blx__vm_support support)
+{
+	enum blx__vm_fit fit = __real_blx__vm_fit(needs, support);
+
+	return sim_mutations.which == SIM_MUTATE_LOSE_KVM && fit == BLX__VM_LOSES_KVM ? BLX__VM_FITS
+										      : fit;
+}
+
 void __real_blx__hand_put(
 	struct blx__hand *hand, int kind, const char *name, const void *record, uint64_t revision);
 void __wrap_blx__hand_put(

@@ -80,6 +80,7 @@ static const char usage[] =
 	"                   clock-handover\n"
 	"                   (with --services) forget-rights late-rights (with --rules)\n"
 	"                   early-start early-free any-hash open-gate stale-copy unsent\n"
+	"                   forget-target lose-kvm\n"
 	"                   hide-reboot no-wake no-failover reboot-guest late-handover\n"
 	"                   (with --vms)\n"
 	"                   lost-decision early-unlock blind-read late-abort stale-map\n"

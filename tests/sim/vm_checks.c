@@ -235,6 +235,7 @@ static void see_vm(struct sim_vm *vm, const struct blx__vm *record)
 	records->home = record->home[0];
 	records->hash = record->forced ? 0 : (unsigned)atoi(record->config_hash);
 	records->restart = record->restart;
+	records->kvm = record->kvm;
 	records->addresses = sim_addresses_of(record);
 	if (records->exists) {
 		vm->hash_until[records->hash] = UINT64_MAX;
@@ -330,6 +331,7 @@ union record {
 	struct blx__service service;
 	struct blx__reservation reservation;
 	struct blx__migration migration;
+	struct blx__host node;
 };
 
 /* A record that was removed is all zeros. */
@@ -346,6 +348,7 @@ static void see_record(struct sim_vms *vms, int kind, const char *name, const un
 		vm->records.epoch = (uint64_t)record->service.epoch;
 		vm->records.cpu = record->service.cpu;
 		vm->records.restarted = record->service.restarted;
+		sim_targets_see_service(vm, &record->service);
 		vm->old_boot = record->service.seen == BLX_SERVICE_FAILED ? 0 : vm->old_boot;
 		check_capacity(vms, vm->records.owner);
 	} else {
@@ -369,6 +372,11 @@ void sim_vms_see(struct sim_vms *vms, const struct blx__change *change)
 			 : blx__record_kind_of_key(blx__item_key(item), item->key_len, &own, &len);
 	char name[BLX_NAME_SIZE];
 
+	if (kind == BLX_RECORD_HOST && now != NULL && !vms->has_reports &&
+		blx__record_decode(blx__record_of(kind), blx__item_value(now), now->value_len,
+			&record, NULL) == 0) {
+		vms->has_reports = record.node.kvm != BLX__NODE_KVM_UNKNOWN;
+	}
 	if (!is_claim && kind != BLX_RECORD_VM && kind != BLX_RECORD_SERVICE &&
 		kind != BLX_RECORD_RESERVATION && kind != BLX_RECORD_MIGRATION) {
 		return;
@@ -391,6 +399,10 @@ void sim_vms_see(struct sim_vms *vms, const struct blx__change *change)
 		}
 		(void)blx__record_decode(
 			blx__record_of(kind), blx__item_value(now), now->value_len, &record, NULL);
+	}
+	if (kind == BLX_RECORD_MIGRATION && now != NULL) {
+		sim_targets_see_migration(sim_vms_find(vms, record.migration.service),
+			&record.migration, change->old_item == NULL);
 	}
 	see_record(vms, kind, name, &record);
 }

@@ -29,6 +29,7 @@ struct order {
 	bool has_local_disks;
 	bool mirrors;
 	bool awaits_pause;
+	char stamp[BLX_NAME_SIZE];
 	unsigned target_host;
 	uint32_t target_pid;
 	char source_process[BLX__PROCESS_SIZE];
@@ -72,6 +73,7 @@ static int inspect(struct order *order)
 									 : "");
 	(void)snprintf(result->key, sizeof result->key, "key%u", site->host);
 	result->shutdown = true;
+	result->engine = sim_site_engine(site, sim_site_lacks_kvm(site));
 	return 0;
 }
 
@@ -161,6 +163,7 @@ static int status(struct order *order)
 	uint32_t pid = order->site->process.pid;
 
 	(void)snprintf(order->result.process, sizeof order->result.process, "%.0u", pid);
+	order->result.engine = sim_site_engine(order->site, order->site->process.is_emulated);
 	return 0;
 }
 
@@ -205,6 +208,15 @@ static int send_guest(struct order *order)
 		return BLX_EFAILED;
 	}
 	return 0;
+}
+
+static int describe_host(struct order *order)
+{
+	bool lacks = sim_site_lacks_kvm(order->site);
+
+	(void)strcpy(order->result.stamp, lacks ? "without" : "with");
+	order->result.engines.kvm = lacks ? BLX__NODE_KVM_UNUSABLE : BLX__NODE_KVM_USABLE;
+	return strcmp(order->stamp, order->result.stamp) == 0 ? AGAIN : 0;
 }
 
 static int step(struct order *order)
@@ -254,6 +266,21 @@ static void deliver(struct order *order)
 	sim_env_leave(env);
 }
 
+/* Its faults concern no VM. */
+static void on_host_order(struct sim_event *event)
+{
+	struct order *order = event->data;
+	struct sim_vms *vms = vms_of(order);
+
+	if (order->code != AGAIN) {
+		deliver(order);
+		return;
+	}
+	order->code = sim_vms_fault(vms, 5) ? BLX_ECONNECT : describe_host(order);
+	sim_event_after(
+		vms->world, event, order->code == AGAIN ? 2 * SIM_S : sim_vms_ms(vms, 1, 10));
+}
+
 static void on_order(struct sim_event *event)
 {
 	struct order *order = event->data;
@@ -283,9 +310,31 @@ static void on_order(struct sim_event *event)
 	sim_event_after(vms->world, event, order->code == AGAIN ? STEP_NS : sim_vms_ms(vms, 1, 10));
 }
 
-static int on_call(struct blx__vmm *vmm, struct blx__vmm_call *call, blx_error *error)
+static void begin(struct sim_helper *helper, struct order *order,
+	void (*cb)(struct sim_event *event), uint64_t delay_ns)
 {
-	struct sim_helper *helper = (struct sim_helper *)vmm;
+	order->call->impl = order;
+	blx__list_init(&order->link);
+	blx__list_push_back(&helper->orders, &order->link);
+	sim_event_init(&order->event, cb, order);
+	sim_event_after(helper->vms->world, &order->event, delay_ns);
+}
+
+static void ask_host(struct sim_helper *helper, struct blx__vmm_call *call)
+{
+	struct order *order = sim_alloc(sizeof *order);
+
+	*order = (struct order){.site = &helper->vms->list[0].sites[helper->host],
+		.call = call,
+		.verb = call->verb,
+		.code = AGAIN};
+	(void)snprintf(
+		order->stamp, sizeof order->stamp, "%s", call->stamp != NULL ? call->stamp : "");
+	begin(helper, order, on_host_order, sim_vms_ms(helper->vms, 1, 1000));
+}
+
+static int ask_vm(struct sim_helper *helper, struct blx__vmm_call *call, blx_error *error)
+{
 	struct sim_vms *vms = helper->vms;
 	struct sim_site *site = &sim_vms_find(vms, call->name)->sites[helper->host];
 	struct order *order;
@@ -322,19 +371,24 @@ static int on_call(struct blx__vmm *vmm, struct blx__vmm_call *call, blx_error *
 		(void)sscanf(
 			call->migration->address, "%u:%u", &order->target_host, &order->target_pid);
 	}
-	call->impl = order;
-	blx__list_init(&order->link);
-	blx__list_push_back(&helper->orders, &order->link);
-	sim_event_init(&order->event, on_order, order);
-	sim_event_after(vms->world, &order->event,
-		sim_vms_ms(vms, 1, sim_site_fault(site, 30) ? 1000 : 30));
+	begin(helper, order, on_order, sim_vms_ms(vms, 1, sim_site_fault(site, 30) ? 1000 : 30));
+	return 0;
+}
+
+static int on_call(struct blx__vmm *vmm, struct blx__vmm_call *call, blx_error *error)
+{
+	if (call->verb != BLX__VMM_HOST) {
+		return ask_vm((struct sim_helper *)vmm, call, error);
+	}
+	ask_host((struct sim_helper *)vmm, call);
 	return 0;
 }
 
 /* The helper may have been in the middle of a step. */
 static void hang_up(struct order *order)
 {
-	if (order->code == AGAIN && sim_vms_fault(vms_of(order), 500)) {
+	if (order->code == AGAIN && order->verb != BLX__VMM_HOST &&
+		sim_vms_fault(vms_of(order), 500)) {
 		(void)step(order);
 	}
 	order_free(order);

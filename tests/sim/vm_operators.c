@@ -277,6 +277,10 @@ static bool choose_in_use(struct turn *turn)
 {
 	char name[BLX_NAME_SIZE];
 
+	if (sim_targets_tempt(turn->vm) && turn->record.host_node[0] != '\0' &&
+		below(turn, 3) == 0) {
+		return sim_call_on(turn->call, SIM_HOST_DRAIN, turn->record.host_node);
+	}
 	if (sim_chance(turn->rng, turn->op->operators->zeal)) {
 		return migrate(turn);
 	}
@@ -490,6 +494,7 @@ void sim_vm_operators_stop(struct sim_vm_operators *operators)
 	operators->stage = SIM_VM_REPAIRING;
 	if (operators->vms != NULL) {
 		operators->vms->is_calm = true;
+		sim_targets_repair(operators->vms);
 	}
 }
 

@@ -106,7 +106,8 @@ static void on_copy(struct sim_event *event)
 
 	if (sim_site_fault(site, is_switching ? 100 : vms->failure_chance) ||
 		!target_is(process, is_switching ? SIM_PROCESS_RECEIVED : SIM_PROCESS_INCOMING) ||
-		process->target->process.hash != process->hash) {
+		process->target->process.hash != process->hash ||
+		process->target->process.is_emulated != process->is_emulated) {
 		sim_site_tell(site, "fails to send its guest");
 		sim_process_recall(site);
 	} else if (is_switching) {
@@ -144,7 +145,8 @@ void sim_process_spawn(struct sim_site *site)
 
 	PRE(site->process.state == SIM_PROCESS_NONE);
 
-	site->process = (struct sim_process){.pid = ++vms->pids, .hash = site->hash};
+	site->process = (struct sim_process){
+		.pid = ++vms->pids, .hash = site->hash, .is_emulated = sim_site_lacks_kvm(site)};
 	if (site->unit->env_incoming) {
 		set_state(site, SIM_PROCESS_INCOMING, "waits for a guest");
 		return;

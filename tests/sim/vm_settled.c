@@ -72,7 +72,7 @@ static const char *fault_of_vm(struct sim_vm *vm, const struct sim_member *leade
 	}
 	return vm->running->unit->env_incoming || !sim_unit_may_run(vm->running->unit)
 		       ? "would not boot again after a crash"
-		       : NULL;
+		       : sim_targets_fault_of(vm);
 }
 
 static const char *fault_of_site(const struct sim_site *site, const struct sim_member *leader)

@@ -101,7 +101,7 @@ static void spawn(struct sim_unit *unit)
 	struct sim_site *site = site_of(unit);
 	struct sim_vms *vms = vms_of(unit);
 
-	if (sim_unit_is_frozen(unit) || site->hash == 0 ||
+	if (sim_unit_is_frozen(unit) || site->hash == 0 || sim_site_refuses_start(site) ||
 		(site->vm->records.home != 0 && !site->has_disk) ||
 		sim_site_fault(site, vms->failure_chance)) {
 		sim_site_tell(site, "fails to start");

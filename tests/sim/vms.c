@@ -52,6 +52,7 @@ struct sim_vms *sim_vms_create(struct sim_cluster *cluster, struct sim_nemesis *
 	for (i = 0; i < SIM_HOSTS_MAX; i++) {
 		sim_helper_init(&vms->helpers[i], vms, i);
 	}
+	sim_targets_init(vms);
 	return vms;
 }
 

@@ -8,6 +8,7 @@
  *	vm_unit.c      microvm@NAME.service, a kind of unit of manager.h
  *	vm_helper.c    blixard-helper, behind host/vmm.h
  *	vm_checks.c    what must hold at all times
+ *	vm_targets.c   hosts that cannot start a VM, or have no KVM; and what must hold of them
  *	vm_settled.c   what must hold after the faults have ended
  *	vm_drill.c     a fault that lasts until the VMs have recovered
  *
@@ -57,6 +58,7 @@ struct sim_process {
 	enum sim_role role;
 	uint64_t role_epoch;
 	bool is_deaf; /* its guest ignores a request to shut down */
+	bool is_emulated;
 
 	/* The memory of its guest. */
 	uint64_t version;
@@ -89,8 +91,11 @@ struct sim_site {
 	unsigned inspected; /* a bit for each hash that inspect has reported since the last boot */
 	bool is_cold;       /* the runner cannot move live */
 	bool is_broken;     /* its processes crash soon, until the run is calm */
-	bool has_disk;      /* a local one */
-	uint64_t disk;      /* its version; 0: a copy has torn it */
+	bool is_unable;     /* its hypervisor does not start until then, and nothing reports that */
+	bool has_refused;   /* it has not started for the last migration to this host */
+	bool has_failed; /* a migration has ended with that, and the VM has not been here since */
+	bool has_disk;   /* a local one */
+	uint64_t disk;   /* its version; 0: a copy has torn it */
 	struct sim_addresses prepared;
 
 	/* Its unit. */
@@ -123,12 +128,15 @@ struct sim_vm_records {
 	int migrations; /* that have not ended */
 	char reserved_on;
 	int64_t reserved_cpu;
+	int kvm; /* enum blx__guest_kvm */
 };
 
 struct sim_vm {
 	struct sim_vms *vms;
 	unsigned number;
 	char name[8];
+	bool may_emulate;   /* its runner, on a host without KVM */
+	bool must_keep_kvm; /* its record said Used when its last migration was created */
 	struct sim_site sites[SIM_HOSTS_MAX];
 	struct sim_site *running; /* whose guest runs; NULL: none */
 	uint64_t version;
@@ -157,6 +165,7 @@ struct sim_helper {
 	struct sim_vms *vms;
 	unsigned host;
 	struct blx__list orders;
+	bool lacks_kvm; /* until the run is calm */
 };
 
 /* Plain, so that it can come through a pipe. */
@@ -190,6 +199,7 @@ struct sim_vms {
 	unsigned aim_chance;
 	uint64_t restart_ns; /* RestartSec= */
 	bool is_calm;
+	bool has_reports; /* some node's record says whether it has KVM */
 
 	struct sim_vm *claims[SIM_KINDS][SIM_VALUES_MAX]; /* who has the value in /:claims */
 	struct sim_vm_counters counters;
@@ -280,6 +290,30 @@ void sim_vms_see(struct sim_vms *vms, const struct blx__change *change);
 
 /* Returns what the VMs own or reserve on the node. */
 int64_t sim_vms_cpu_on(const struct sim_vms *vms, char node);
+
+/* ---- vm_targets.c ---- */
+
+void sim_targets_init(struct sim_vms *vms);
+/* Call when the run becomes calm. */
+void sim_targets_repair(struct sim_vms *vms);
+
+bool sim_site_lacks_kvm(const struct sim_site *site);
+/* Returns whether the VM's runner needs KVM, and the host has none. */
+bool sim_site_is_unfit(const struct sim_site *site);
+/* Returns whether the hypervisor ends before it has a guest. Call for each start. */
+bool sim_site_refuses_start(struct sim_site *site);
+/* What the helper finds for a guest with or without KVM. */
+struct blx__vmm_engine sim_site_engine(const struct sim_site *site, bool is_emulated);
+
+/* Returns whether a drain of the guest's host could cost the guest, but for the rules of the judge.
+ */
+bool sim_targets_tempt(const struct sim_vm *vm);
+/* Call for each change of these records. is_new: it was created. */
+void sim_targets_see_migration(struct sim_vm *vm, const struct blx__migration *record, bool is_new);
+void sim_targets_see_service(struct sim_vm *vm, const struct blx__service *record);
+
+/* Returns what the record of a VM whose guest runs has wrong; NULL: nothing. */
+const char *sim_targets_fault_of(const struct sim_vm *vm);
 
 /* ---- vm_settled.c ---- */
 
