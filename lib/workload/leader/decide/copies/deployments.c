@@ -180,7 +180,8 @@ uint64_t blx__rollout_cause_of(const struct blx__deployment *record)
 	return mix(digest, json_object_size(json_object_get(target->json, "failed_on")));
 }
 
-/* Nobody asks for the wait during a pause, after which the cause is the old one again. */
+/* Nobody asks for the wait during a pause, after which the cause is the old one again. Nor does
+ * anybody after the rollout, when the wait would only get checkpoints. */
 static void note_rollout_cause(struct blx__copies *copies)
 {
 	struct blx__waits *waits = copies->scene->waits;
@@ -188,7 +189,9 @@ static void note_rollout_cause(struct blx__copies *copies)
 		blx__waits_find(waits, BLX__WAIT_ROLLOUT, copies->name);
 
 	copies->rollout_cause = blx__rollout_cause_of(&copies->record);
-	if (wait != NULL && wait->cause != copies->rollout_cause) {
+	if (wait != NULL &&
+		(wait->cause != copies->rollout_cause ||
+			blx__deployment_target(&copies->record)->state != BLX__VERSION_PENDING)) {
 		blx__waits_end(waits, BLX__WAIT_ROLLOUT, copies->name);
 	}
 }
