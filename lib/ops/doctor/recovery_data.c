@@ -118,7 +118,8 @@ static bool needs_node(const json_t *record)
 	const json_t *data = json_object_get(record, "data");
 
 	return !blx__field_is(data, "path", "") && !json_is_true(json_object_get(data, "shared")) &&
-	       integer_of(json_object_get(record, "data_stamp"), "id") != 0;
+	       (integer_of(json_object_get(record, "data_stamp"), "id") != 0 ||
+		       integer_of(record, "epoch") != 0);
 }
 
 static bool may_wait(const json_t *survey, const json_t *record, bool has_kept)
@@ -304,13 +305,13 @@ static void advise_on_loss(struct exam *exam, const struct waiting *data)
 		advise(exam, data, COMPARE, NULL, NULL);
 		return;
 	}
-	blx__exam_add(exam, CRITICAL, RECOVERY, "no host has the data of %s in %s%s%s%s",
+	blx__exam_add(exam, CRITICAL, RECOVERY, "no host has stamped data of %s in %s%s%s%s",
 		data->name, data->path, unstamped != NULL ? "; files without a stamp, as on " : "",
 		unstamped != NULL ? unstamped : "",
 		unstamped != NULL ? ", may be a package's empty database" : "");
 	advise(exam, data,
-		"Put your dump of the data back on the host that is to run the service. Only then "
-		"name that host:",
+		"Put the data back from your dump, on the host that is to run the service. Only "
+		"when it is there, name that host:",
 		"--accept", "NODE");
 }
 
@@ -318,6 +319,10 @@ static void advise_on_node(struct exam *exam, const struct waiting *data, const 
 {
 	const char *named =
 		json_string_value(json_array_get(json_object_get(data->record, "data_nodes"), 0));
+	const json_t *recorded = json_object_get(data->record, "data_stamp");
+	bool is_stamped = integer_of(recorded, "id") != 0 &&
+			  strncmp(blx__field_string(recorded, "identity"), BLX_DATA_STAMP_EMPTY,
+				  strlen(BLX_DATA_STAMP_EMPTY)) != 0;
 	const char *newest = find_newest(data);
 
 	if (named != NULL && !lacks_stamp(json_object_get(data->copies, named))) {
@@ -327,11 +332,15 @@ static void advise_on_node(struct exam *exam, const struct waiting *data, const 
 		blx__exam_add(exam, CRITICAL, RECOVERY,
 			"the data of %s may be on %s, which has not shown its directory",
 			data->name, unseen);
-		advise(exam, data,
-			"Wait for that host, or name the node that ran the service last, which "
-			"then "
-			"checks its stamp:",
-			"--current", "NODE");
+		if (is_stamped && named == NULL) {
+			advise(exam, data,
+				"Wait for that host, or name the node that ran the service last, "
+				"which then checks its stamp:",
+				"--current", "NODE");
+		} else {
+			advise(exam, data,
+				"Wait for that host. This shows what the others have:", NULL, NULL);
+		}
 	} else if (newest != NULL) {
 		blx__exam_add(exam, CRITICAL, RECOVERY,
 			"%s has the newest copy of the data of %s, with the stamp %lld", newest,

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['apply', 'blackbox', 'confined', 'findings', 'http_tokens', 'import_file', 'plan', 'txn_file',
+foreach name : ['apply', 'blackbox', 'confined', 'findings', 'recovery', 'http_tokens', 'import_file', 'plan', 'txn_file',
   'config', 'notify', 'start_limit', 'trim', 'utc', 'pager', 'panels', 'scrape', 'timeline'] + (dep_dns.found() ? ['dns_answer'] : [])
   test('unit-ops-' + name,
     executable('test-ops-' + name, files('test_' + name + '.c'),

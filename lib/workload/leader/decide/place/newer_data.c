@@ -102,7 +102,7 @@ bool blx__data_may_be_newer(
 		return false;
 	}
 	reports = reports_of(scene);
-	return reports->unheard != NULL || reports->stamps != NULL;
+	return reports->unheard != NULL || reports->stamps != NULL || service->has_data;
 }
 
 struct finding {
@@ -189,6 +189,25 @@ static void explain_doubt(
 		hand->name, has_data ? "--accept NODE" : "--data PATH");
 }
 
+/* A recovery gives each such directory a stamp, so this one was declared later. The service may
+ * have had it before, on a host that is lost, and a first start would take any files. */
+static bool is_declared_late(const struct blx__hand *hand, struct blx__why *ret_why)
+{
+	const struct blx__service *service = hand->service;
+	enum blx__data_kind kind = blx__data_kind(&service->data);
+
+	if (kind == BLX__DATA_NONE || kind == BLX__DATA_SHARED || service->epoch == 0 ||
+		service->data_stamp.id != 0 || service->data_nodes_count > 0) {
+		return false;
+	}
+	ret_why->reason = BLX_REASON_NO_DATA;
+	(void)snprintf(ret_why->text, sizeof ret_why->text,
+		"it has run before the recovery, and its data has no stamp; make sure that a host "
+		"has that data, and only then: blixard svc data %.63s --accept NODE",
+		hand->name);
+	return true;
+}
+
 bool blx__data_is_newer(struct blx__hand *hand, struct blx__why *ret_why)
 {
 	const struct blx__scene_reports *reports = reports_of(hand->scene);
@@ -210,7 +229,7 @@ bool blx__data_is_newer(struct blx__hand *hand, struct blx__why *ret_why)
 		search_node(hand, of, &found);
 	}
 	if (found.of_source.node == NULL && found.of_other.node == NULL && found.overflow == NULL) {
-		return false;
+		return is_declared_late(hand, ret_why);
 	}
 	ret_why->reason = BLX_REASON_NO_DATA;
 	if (found.of_source.node != NULL &&
