@@ -90,10 +90,12 @@ static int write_all(struct ctx *ctx, blx_import *import, json_t *skipped)
 	blx_import_status status = BLX_IMPORT_STATUS_INIT;
 	bool is_dry = opt_flag(&ctx->args, OPT_DRY_RUN);
 	int rv = EXIT_OK;
+	size_t leased;
 	int printed;
 
 	(void)blx_import_status_get(import, &status, NULL);
 	hint_losses(ctx, &status);
+	leased = status.leased;
 	ctx_restart(ctx);
 	if (!is_dry) {
 		ctx_connect(ctx);
@@ -107,6 +109,8 @@ static int write_all(struct ctx *ctx, blx_import *import, json_t *skipped)
 		(void)blx_import_status_get(import, &status, NULL);
 	}
 	progress_end();
+	hint_count(ctx, "overwritten values that lost their expiry, and are now permanent",
+		status.leased - leased);
 	printed = print_result(ctx, &status, skipped);
 	return rv != EXIT_OK ? rv : printed;
 }

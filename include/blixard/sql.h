@@ -6,7 +6,8 @@
  *	   version INTEGER)
  *
  * at one revision. A value that is UTF-8 without NUL is TEXT, so json_extract() works on
- * it. Any other value is a BLOB. Snapshot files use the same types.
+ * it. Any other value is a BLOB. Snapshot files use the same types. The column expires, which
+ * "*" leaves out, is 1 for a value with a lease, a time to live or conditions.
  *
  * A statement cannot write, attach databases or change settings. It can use SQLite's
  * aggregate, window, date, JSON and mathematical functions, and the tables json_each and

@@ -69,7 +69,7 @@ typedef struct blx_import_status {
 	const char *next_path; /* of the first entry that is not written; NULL: none. Borrowed */
 	size_t next_line;      /* where that entry begins */
 	size_t folders;        /* empty keys that end with "/"; they are no entries */
-	size_t leased;         /* entries that lose their lease or session */
+	size_t leased;         /* entries that lose their lease or session; see below */
 	size_t flagged;        /* entries that lose their flags of Consul */
 	int is_keys_only;      /* 1: it has an export of etcd or Consul without any value */
 	size_t kept;           /* written entries of such an export that left a value unchanged */
@@ -83,7 +83,9 @@ typedef struct blx_import_status {
 	}
 BLX_API void blx_import_status_init(blx_import_status *status);
 
-/* Describes the input, and how far it is written. Set ret_status->size first. */
+/* Describes the input, and how far it is written. Set ret_status->size first. leased grows with the
+ * batches: it also counts the entries that overwrite a value with a lease, a time to live or
+ * conditions, if the client may read that value. */
 BLX_API int blx_import_status_get(
 	const blx_import *values, blx_import_status *ret_status, blx_error *error);
 

@@ -74,7 +74,7 @@ else
 endif
 ops_sources += files('base/json_text.c',
   'runner/runner.c', 'runner/runner_create.c', 'transfer/export.c', 'transfer/import.c', 'transfer/put.c',
-  'transfer/import_file.c', 'transfer/replay.c', 'txn/txn_build.c', 'txn/txn_file.c')
+  'transfer/expiring.c', 'transfer/import_file.c', 'transfer/replay.c', 'txn/txn_build.c', 'txn/txn_file.c')
 ops_sources += files('runner/gc_root.c')
 ops_sources += files('vm/addresses.c', 'vm/call.c', 'vm/describe.c', 'vm/disks.c', 'vm/import.c', 'vm/origin.c',
   'vm/console.c', 'vm/target.c', 'vm/upgrade.c')

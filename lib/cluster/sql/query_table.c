@@ -7,12 +7,22 @@
 
 #include <string.h>
 
-/* mod_revision is the name that release 2efc159 has for revision. "*" leaves it out. */
+/* mod_revision is the name that release 2efc159 has for revision. expires is 1 for a value with a
+ * lease, a time to live or conditions. "*" leaves both out. */
 static const char schema[] =
 	"CREATE TABLE kv(path TEXT PRIMARY KEY, value, create_revision INTEGER, "
-	"revision INTEGER, version INTEGER, mod_revision INTEGER HIDDEN) WITHOUT ROWID";
+	"revision INTEGER, version INTEGER, mod_revision INTEGER HIDDEN, "
+	"expires INTEGER HIDDEN) WITHOUT ROWID";
 
-enum column { COLUMN_PATH, COLUMN_VALUE, COLUMN_CREATE, COLUMN_MOD, COLUMN_VERSION, COLUMN_ALIAS };
+enum column {
+	COLUMN_PATH,
+	COLUMN_VALUE,
+	COLUMN_CREATE,
+	COLUMN_MOD,
+	COLUMN_VERSION,
+	COLUMN_ALIAS,
+	COLUMN_EXPIRES
+};
 
 /* The arguments of a scan, in this order, as bits of idxNum. */
 enum scan {
@@ -419,6 +429,9 @@ static int column(sqlite3_vtab_cursor *base, sqlite3_context *context, int numbe
 		break;
 	case COLUMN_VERSION:
 		sqlite3_result_int64(context, (sqlite3_int64)item->version);
+		break;
+	case COLUMN_EXPIRES:
+		sqlite3_result_int(context, item->keep_len > 0);
 		break;
 	}
 	return SQLITE_OK;

@@ -4,6 +4,8 @@
 
 #include "core/base/opts.h"
 #include "ops/base/json_text.h"
+#include "ops/base/timeout.h"
+#include "ops/transfer/expiring.h"
 #include "ops/transfer/import_file.h"
 #include "ops/transfer/put.h"
 
@@ -24,7 +26,8 @@ struct blx_import {
 	size_t written;
 	size_t unknown;
 	size_t kept;
-	size_t skipped; /* the first misfits */
+	size_t skipped;     /* the first misfits */
+	size_t overwritten; /* written entries with ends_expiry, and without is_leased */
 };
 
 int blx_import_create(
@@ -163,6 +166,23 @@ static int put_bare(blx_client *client, blx_import *values, size_t *count,
 	return 0;
 }
 
+/* Only a report depends on this, so it takes at most half of the time, and fails no import. */
+static void mark_expiring(blx_client *client, blx_import *values, int64_t deadline_ms)
+{
+	(void)blx__expiring_mark(
+		client, &values->file, deadline_ms - blx__timeout_left(deadline_ms) / 2);
+}
+
+static void note_written(blx_import *values, size_t count)
+{
+	for (; count > 0; count--) {
+		const struct import_entry *entry = &values->file.entries[values->written++];
+
+		values->overwritten += entry->ends_expiry && !entry->is_leased;
+	}
+	values->unknown = 0;
+}
+
 int blx_import_skip(blx_import *values, const char **ret_cause, int *ret_code)
 {
 	if (values == NULL || ret_cause == NULL || ret_code == NULL) {
@@ -181,6 +201,7 @@ int blx_import_write(blx_client *client, blx_import *values, uint32_t timeout_ms
 	BLX__ENTER_WRITE(error);
 
 	blx_write_opts opts = {.size = sizeof opts, .timeout_ms = timeout_ms};
+	int64_t deadline_ms = blx__timeout_begin(timeout_ms);
 	blx_error why = BLX_ERROR_INIT;
 	const struct import_entry *first;
 	size_t count;
@@ -199,12 +220,15 @@ int blx_import_write(blx_client *client, blx_import *values, uint32_t timeout_ms
 	if (count == 0) {
 		return 0;
 	}
+	if (values->written == 0 && values->unknown == 0) {
+		mark_expiring(client, values, deadline_ms);
+		opts.timeout_ms = blx__timeout_left(deadline_ms);
+	}
 	first = &values->file.entries[values->written];
 	rv = first->is_bare ? put_bare(client, values, &count, &opts, &why)
 			    : put_all(client, first, count, &opts, &why);
 	if (rv == 0) {
-		values->written += count;
-		values->unknown = 0;
+		note_written(values, count);
 		return 0;
 	}
 	if (why.outcome == BLX_OUTCOME_UNKNOWN) {
@@ -240,7 +264,7 @@ int blx_import_status_get(const blx_import *values, blx_import_status *ret_statu
 		.written = values->written,
 		.unknown = values->unknown,
 		.folders = file->folders,
-		.leased = file->leased,
+		.leased = file->leased + values->overwritten,
 		.flagged = file->flagged,
 		.is_keys_only = file->bare > 0,
 		.kept = values->kept,

@@ -178,8 +178,8 @@ static int add(struct reader *reader, const char *path, struct bytes *value)
 	if (copy == NULL) {
 		return no_memory(reader);
 	}
-	file->entries[file->count++] =
-		(struct import_entry){copy, value->data, value->len, reader->line, false};
+	file->entries[file->count++] = (struct import_entry){
+		.path = copy, .value = value->data, .len = value->len, .line = reader->line};
 	file->filled += value->len > 0;
 	value->data = NULL;
 	return 0;
@@ -382,8 +382,9 @@ static int take_foreign(struct reader *reader, const json_t *object, const struc
 	}
 	rv = rv != 0 ? rv : add_key(reader, &key, &value);
 	if (reader->file.count > count) {
-		reader->file.leased +=
+		reader->file.entries[count].is_leased =
 			json_number_value(lease) != 0 || json_string_length(lease) > 1;
+		reader->file.leased += reader->file.entries[count].is_leased;
 		reader->file.flagged +=
 			json_number_value(json_object_get(object, dialect->flags)) != 0;
 	}

@@ -13,8 +13,10 @@ struct import_entry {
 	char *path;  /* owned */
 	char *value; /* owned */
 	size_t len;
-	size_t line;  /* where its JSON document or list item begins */
-	bool is_bare; /* of an export without any value, so it must not overwrite one */
+	size_t line;      /* where its JSON document or list item begins */
+	bool is_bare;     /* of an export without any value, so it must not overwrite one */
+	bool is_leased;   /* it counts in leased */
+	bool ends_expiry; /* it overwrites a value that expires: see expiring.h */
 };
 
 /* A key of another store that cannot be imported. */

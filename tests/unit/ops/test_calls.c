@@ -551,6 +551,37 @@ Test(calls, an_imported_value_outlives_the_lease_of_the_value_before)
 	assert_outlives("/web", lease);
 }
 
+/* /a and /z are outside of the import, /web/new does not exist, and /web/both had two leases. */
+Test(calls, an_import_counts_each_value_that_loses_its_expiry_once)
+{
+	static const char text[] = "{\"path\":\"/web/ttl\",\"value\":\"1\"}"
+				   "{\"path\":\"/web/plain\",\"value\":\"1\"}"
+				   "{\"path\":\"/web/new\",\"value\":\"1\"}"
+				   "{\"path\":\"/web/leased\",\"value\":\"1\"}"
+				   "{\"header\":{},\"kvs\":[{\"key\":\"d2ViL2JvdGg=\","
+				   "\"value\":\"MQ==\",\"lease\":7}]}";
+	blx_write_opts ttl = {.size = sizeof ttl, .ttl_ms = ONE_LONG_MS};
+	blx_import_status status = BLX_IMPORT_STATUS_INIT;
+	blx_import *values = NULL;
+
+	(void)put_leased("/a");
+	(void)put_leased("/web/both");
+	(void)put_leased("/web/leased");
+	(void)put_leased("/web/other");
+	(void)put_leased("/z");
+	cr_assert_eq(blx_put(one.client, "/web/ttl", "", 0, &ttl, NULL, &error), 0);
+	cr_assert_eq(blx_put(one.client, "/web/plain", "", 0, NULL, NULL, &error), 0);
+	cr_assert_eq(blx_import_create(text, strlen(text), NULL, &values, &error), 0, "%s",
+		error.message);
+	cr_assert_eq(blx_import_status_get(values, &status, &error), 0);
+	cr_assert_eq(status.leased, 1);
+	cr_assert_eq(blx_import_write(one.client, values, ONE_LONG_MS, &error), 0);
+	cr_assert_eq(blx_import_status_get(values, &status, &error), 0);
+	cr_assert_eq(status.written, 5);
+	cr_assert_eq(status.leased, 3);
+	blx_import_free(values);
+}
+
 Test(calls, a_replayed_value_outlives_the_lease_of_the_value_before)
 {
 	static const char text[] = "{\"path\":\"/web\",\"value\":\"new\",\"source_revision\":0}";
