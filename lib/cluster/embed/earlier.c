@@ -24,13 +24,21 @@ static int out_of_memory(blx_error *error)
 	return blx__error_set(error, BLX_ENOMEM, "create a member: out of memory");
 }
 
-/* The remedy leaves each sign in place, so a supervisor may repeat the start meanwhile. */
+/* The first two remedies leave each sign in place, so a supervisor may repeat the start meanwhile.
+ * The last removes all signs at once. */
+#define REMEDIES                                                                                   \
+	"Mount its directory, or remove the member and start it with a token. "                    \
+	"For a new cluster, stop all members and delete their directories, watermarks and sockets"
+
+/* Leaves the directory out if the remedies would not fit. */
 static int refuse(const blx_node_opts *opts, const char *sign, blx_error *error)
 {
-	return blx__error_set(error, BLX_ECLUSTER,
-		"bootstrap in %.40s: %s. Mount the member's directory; or remove the member from "
-		"its cluster, and start it with a token",
-		opts->data_dir, sign);
+	if (strlen(opts->data_dir) + strlen(sign) + sizeof "bootstrap in : . " REMEDIES >
+		BLX_ERROR_MESSAGE_SIZE) {
+		return blx__error_set(error, BLX_ECLUSTER, "bootstrap: %s. " REMEDIES, sign);
+	}
+	return blx__error_set(
+		error, BLX_ECLUSTER, "bootstrap in %s: %s. " REMEDIES, opts->data_dir, sign);
 }
 
 /* ---- signs that last ------------------------------------------------------------- */
@@ -47,7 +55,7 @@ static int check_absent(
 		return rv == BLX_ENOENT ? 0 : rv;
 	}
 	files->ops->close(file);
-	(void)snprintf(sign, sizeof sign, "%.70s shows an earlier member", shown);
+	(void)snprintf(sign, sizeof sign, "%.60s shows an earlier member", shown);
 	return refuse(opts, sign, error);
 }
 
@@ -119,7 +127,7 @@ static int check_passing(const blx_node_opts *opts, const char *note, blx_error 
 	int rv;
 
 	if (has_socket(opts)) {
-		(void)snprintf(sign, sizeof sign, "the socket %.60s shows an earlier member",
+		(void)snprintf(sign, sizeof sign, "the socket %.49s shows an earlier member",
 			opts->socket_path);
 		return refuse_for_good(opts, note, sign, error);
 	}
@@ -127,7 +135,7 @@ static int check_passing(const blx_node_opts *opts, const char *note, blx_error 
 	if (!caller.has_called) {
 		return rv;
 	}
-	(void)snprintf(sign, sizeof sign, "%.48s has connected, so a cluster knows this address",
+	(void)snprintf(sign, sizeof sign, "%.38s has connected, so a cluster knows this address",
 		caller.far_end.address);
 	return refuse_for_good(opts, note, sign, error);
 }

@@ -622,6 +622,7 @@ Test(first_start, takes_the_socket_of_a_crash_for_a_sign_but_joins, .init = begi
 
 	b.opts.flags = BLX_NODE_BOOTSTRAP;
 	assert_refused(&b, BLX_ECLUSTER, "the socket");
+	assert_refused(&b, BLX_ECLUSTER, "delete their directories, watermarks and sockets");
 	cr_assert_eq(unlink(path), 0);
 	assert_refused(&b, BLX_ECLUSTER, "start it with a token");
 
