@@ -258,7 +258,13 @@ static int make_dirs(const struct blx__files *files, const char *dir, blx_error 
 			rv = files->ops->make_dir(files, path, error);
 		}
 	}
-	return rv == 0 ? files->ops->sync_dir(files, parent, error) : rv;
+	if (rv != 0) {
+		return rv;
+	}
+	/* A confined user may be unable to read the parent. Another user has then made the
+	 * directory. */
+	rv = files->ops->sync_dir(files, parent, error);
+	return rv == BLX_EPERM ? blx__error_leave(0, error) : rv;
 }
 
 static int create_wal(struct blx__env *env, const char *dir, const struct blx__identity *identity,
