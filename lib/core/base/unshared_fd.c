@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "core/base/unshared_fd.h"
+
+#include "core/base/assert.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdint.h>
+#include <unistd.h>
+
+/* The kernel's default for fs.nr_open. A child keeps the descriptors with greater numbers. */
+#define FDS_MAX   (1 << 20)
+#define WORD_BITS 64
+
+/* A fork holds the mutex. Its other holders take no further lock and allocate nothing, so the order
+ * of the host's own fork handlers cannot cause a deadlock. */
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static uint64_t words[FDS_MAX / WORD_BITS]; /* under mutex: a bit for each descriptor */
+static int words_used;                      /* under mutex: the later words are 0 */
+static unsigned forks;                      /* under mutex */
+
+static void unlock(void)
+{
+	(void)pthread_mutex_unlock(&mutex);
+}
+
+static void on_fork_prepare(void)
+{
+	(void)pthread_mutex_lock(&mutex);
+	forks++;
+}
+
+/* The set ends empty, because the child may reuse the numbers and fork again. */
+static void on_fork_child(void)
+{
+	int errnum = errno;
+
+	for (int i = 0; i < words_used; i++) {
+		for (; words[i] != 0; words[i] &= words[i] - 1) {
+			(void)close(i * WORD_BITS + __builtin_ctzll(words[i]));
+		}
+	}
+	words_used = 0;
+	unlock();
+	errno = errnum;
+}
+
+static void register_fork_handlers(void)
+{
+	(void)pthread_atfork(on_fork_prepare, unlock, on_fork_child);
+}
+
+static void lock(void)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+	int errnum = errno;
+
+	(void)pthread_once(&once, register_fork_handlers);
+	(void)pthread_mutex_lock(&mutex);
+	errno = errnum;
+}
+
+static uint64_t bit_of(int fd)
+{
+	return UINT64_C(1) << (fd % WORD_BITS);
+}
+
+/* Passes -1 on. */
+static int add_and_unlock(int fd)
+{
+	if (fd >= 0 && fd < FDS_MAX) {
+		words[fd / WORD_BITS] |= bit_of(fd);
+		words_used = fd / WORD_BITS < words_used ? words_used : fd / WORD_BITS + 1;
+	}
+	unlock();
+	return fd;
+}
+
+static void lock_and_remove(int fd)
+{
+	PRE(fd >= 0);
+
+	lock();
+	if (fd < FDS_MAX) {
+		words[fd / WORD_BITS] &= ~bit_of(fd);
+	}
+}
+
+unsigned blx__unshared_forks(void)
+{
+	unsigned count;
+
+	lock();
+	count = forks;
+	unlock();
+	return count;
+}
+
+int blx__unshared_create(int (*create)(int argument), int argument)
+{
+	lock();
+	return add_and_unlock(create(argument));
+}
+
+void blx__unshared_close(int fd)
+{
+	int errnum = errno;
+
+	lock_and_remove(fd);
+	(void)close(fd);
+	unlock();
+	errno = errnum;
+}
+
+void blx__unshared_add(int fd)
+{
+	lock();
+	(void)add_and_unlock(fd);
+}
+
+void blx__unshared_remove(int fd)
+{
+	lock_and_remove(fd);
+	unlock();
+}
