@@ -23,6 +23,7 @@ ONLY_IN = {"raft.h": ("cluster/raft",), "cluster/raft/libraft.h": ("cluster/raft
 STATELESS = {f"core/base/{name}.h" for name in (
     "assert", "backoff", "base64", "c_locale", "clock", "disk_format", "error", "failover", "hash", "hex", "list",
     "lazy_library", "margin", "notify", "opts", "presence", "redact", "shorten", "source_digest", "spelling/near", "time",
+    "unshared_fd",  # its state concerns only the descriptors of the copy's own library
     "package", "data_path", "endpoint_text", "file_form", "host_text", "shell_word", "template",
     "fence_agents", "reload_daemons",
     "user_id", "vip_name")} | {"core/archive/archive.h", "core/archive/listing.h",
