@@ -4,7 +4,6 @@
 #include "cluster/net/server_impl.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "core/os/trust.h"
 #include "store/request/op.h"
 
 #include <stddef.h>
@@ -298,11 +297,6 @@ int blx__server_listen(struct blx__server *server, blx_error *error)
 	net->ops->set_trust(net, &trust);
 	rv = net->ops->listen(net, opts->listen, on_accept, server, &server->tcp, error);
 	if (rv != 0 || opts->socket_path == NULL) {
-		return rv;
-	}
-	/* Clients are admitted by user id, which must belong to one user only. */
-	rv = blx__uid_check(error);
-	if (rv != 0) {
 		return rv;
 	}
 	if (snprintf(local, sizeof local, "unix:%s", opts->socket_path) >= (int)sizeof local) {

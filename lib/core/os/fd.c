@@ -2,6 +2,7 @@
 #include "core/os/fd.h"
 
 #include "core/base/assert.h"
+#include "core/base/unshared_fd.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -159,9 +160,26 @@ int blx__fd_socket(int family, int type)
 	return blx__fd_raise(socket(family, type, 0));
 }
 
-int blx__fd_accept(int listener_fd, int flags)
+static int stream_make(int family)
+{
+	return blx__fd_raise(socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+}
+
+int blx__fd_unshared_socket(int family)
 {
 	BLX__RESERVE_STDIO;
 
-	return blx__fd_raise(accept4(listener_fd, NULL, NULL, flags));
+	return blx__unshared_create(stream_make, family);
+}
+
+static int stream_accept(int listener_fd)
+{
+	return blx__fd_raise(accept4(listener_fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC));
+}
+
+int blx__fd_unshared_accept(int listener_fd)
+{
+	BLX__RESERVE_STDIO;
+
+	return blx__unshared_create(stream_accept, listener_fd);
 }

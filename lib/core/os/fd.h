@@ -32,11 +32,15 @@ void blx__stdio_disable(void);
  * each new descriptor, because the host may close a standard descriptor after the reservation. */
 int blx__fd_raise(int fd);
 
-/* Like open(), openat(), socket() and accept4(), with a result above 2. */
+/* Like open(), openat() and socket(), with a result above 2. */
 int blx__fd_open(const char *path, int flags, mode_t mode);
 int blx__fd_openat(int dir_fd, const char *path, int flags, mode_t mode);
 int blx__fd_socket(int family, int type);
-int blx__fd_accept(int listener_fd, int flags);
+
+/* Likewise a stream socket that does not block, and that a forked child does not inherit. Close it
+ * with blx__unshared_close() (base/unshared_fd.h). */
+int blx__fd_unshared_socket(int family);
+int blx__fd_unshared_accept(int listener_fd);
 
 /* Opens a directory for readdir(), with further flags such as O_NOFOLLOW. NULL: errno says why. */
 DIR *blx__fd_opendir(int dir_fd, const char *path, int flags);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/os/trust.h"
 
+#include "core/os/fd.h"
 #include "core/os/text_file.h"
 
 #include <errno.h>
@@ -9,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -114,22 +116,62 @@ bool blx__uid_is_shared(unsigned uid, const char *overflow, const char *map)
 	return uid == strtoul(overflow, NULL, 10) && !is_whole;
 }
 
-bool blx__uid_is_shared_here(unsigned uid)
+/* The kernel refuses credentials with EINVAL if the namespace lacks the uid, and only then checks
+ * whether the sender may claim it. */
+static bool is_unmapped(int fd, uid_t uid)
+{
+	union {
+		struct cmsghdr header;
+		char bytes[CMSG_SPACE(sizeof(struct ucred))];
+	} control = {.header = {.cmsg_len = CMSG_LEN(sizeof(struct ucred)),
+			     .cmsg_level = SOL_SOCKET,
+			     .cmsg_type = SCM_CREDENTIALS}};
+	struct ucred cred = {.pid = getpid(), .uid = uid, .gid = getegid()};
+	struct msghdr message = {.msg_control = &control, .msg_controllen = sizeof control};
+
+	memcpy(CMSG_DATA(&control.header), &cred, sizeof cred);
+	return sendmsg(fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT) < 0 && errno == EINVAL;
+}
+
+/* The socket has no peer, so nothing is sent. No namespace has the uid -1: it shows that the kernel
+ * answers, and not a sandbox. Other namespaces than the first lack one of the rest in practice. */
+bool blx__uids_are_all_mapped(void)
+{
+	static const uid_t samples[] = {0, 1, 1000, 65533, 65536, UINT_MAX / 2, UINT_MAX - 1};
+	int fd = blx__fd_socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC);
+	bool are_mapped = fd >= 0 && is_unmapped(fd, (uid_t)-1);
+
+	for (size_t i = 0; are_mapped && i < sizeof samples / sizeof samples[0]; i++) {
+		are_mapped = !is_unmapped(fd, samples[i]);
+	}
+	if (fd >= 0) {
+		(void)close(fd);
+	}
+	return are_mapped;
+}
+
+/* A chroot may lack /proc. */
+static bool is_shared_here(unsigned uid)
 {
 	char overflow[32];
 	char map[256];
 
 	blx__kernel_file_read("/proc/sys/kernel/overflowuid", overflow, sizeof overflow);
 	blx__kernel_file_read("/proc/self/uid_map", map, sizeof map);
-	return blx__uid_is_shared(uid, overflow[0] != '\0' ? overflow : "65534", map);
+	return blx__uid_is_shared(uid, overflow[0] != '\0' ? overflow : "65534", map) &&
+	       (map[0] != '\0' || !blx__uids_are_all_mapped());
 }
 
-int blx__uid_check(blx_error *error)
+mode_t blx__socket_mode(void)
 {
-	return !blx__uid_is_shared_here((unsigned)geteuid())
-		       ? 0
-		       : blx__error_set(error, BLX_EPERM,
-				 "user %u stands for all users that this user namespace does not "
-				 "map: run the member as another user, or without a socket",
-				 (unsigned)geteuid());
+	return is_shared_here((unsigned)geteuid()) ? 0600 : 0660;
+}
+
+bool blx__uid_is_proof(unsigned uid, const char *socket_path)
+{
+	struct stat info;
+
+	return !is_shared_here(uid) ||
+	       (uid == geteuid() && lstat(socket_path, &info) == 0 && S_ISSOCK(info.st_mode) &&
+		       info.st_uid == uid && (info.st_mode & (S_IWGRP | S_IWOTH)) == 0);
 }

@@ -6,6 +6,7 @@
 #include "core/base/error.h"
 
 #include <stdbool.h>
+#include <sys/types.h>
 
 /* Checks that only root and the user of this process can change what is at path. The check
  * covers the owner and the write permissions of the file and of each directory and link on
@@ -19,10 +20,15 @@ int blx__path_trust(const char *path, blx_error *error);
  * /proc/self/uid_map. */
 bool blx__uid_is_shared(unsigned uid, const char *overflow, const char *map);
 
-/* The same for the namespace of this process. */
-bool blx__uid_is_shared_here(unsigned uid);
+/* Returns whether this user namespace has numbers for all users, without a look into /proc. */
+bool blx__uids_are_all_mapped(void);
 
-/* BLX_EPERM: this process runs as such a shared uid. */
-int blx__uid_check(blx_error *error);
+/* Returns the mode for a unix socket that admits clients by their uid. The group may connect,
+ * unless the uid of this process also stands for other users. */
+mode_t blx__socket_mode(void);
+
+/* Returns whether the uid of a client of this socket identifies its user. A uid that stands for
+ * several users does so only if the socket's mode keeps out all but this process's user. */
+bool blx__uid_is_proof(unsigned uid, const char *socket_path);
 
 #endif

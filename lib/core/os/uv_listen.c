@@ -4,7 +4,9 @@
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
+#include "core/base/unshared_fd.h"
 #include "core/os/fd.h"
+#include "core/os/trust.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -73,7 +75,7 @@ static void on_connection(uv_poll_t *poll, int status, int events)
 	/* The callback may close the listener. */
 	for (i = 0; i < ACCEPT_MAX && !uv_is_closing((uv_handle_t *)poll); i++) {
 		struct blx__stream *stream;
-		int fd = blx__fd_accept(listener->fd, SOCK_NONBLOCK | SOCK_CLOEXEC);
+		int fd = blx__fd_unshared_accept(listener->fd);
 
 		if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM ||
 				      errno == ENOBUFS)) {
@@ -125,8 +127,7 @@ static int bind_unix(int fd, const struct blx__address *address, const char *tex
 		(void)unlink(un->sun_path);
 	}
 	if (bind(fd, (const struct sockaddr *)un, address->len) != 0 ||
-		/* The group may connect. The user at the other end decides what is allowed. */
-		chmod(un->sun_path, 0660) != 0) {
+		chmod(un->sun_path, blx__socket_mode()) != 0) {
 		int code = blx__code_of_errno(errno);
 
 		return blx__error_set(error, code, "listen at %s: %s", text, strerror(errno));
@@ -162,8 +163,7 @@ static int listen_fd(struct blx__listener *listener, const struct blx__address *
 {
 	int rv;
 
-	listener->fd = blx__fd_socket(
-		address->storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC);
+	listener->fd = blx__fd_unshared_socket(address->storage.ss_family);
 	if (listener->fd < 0) {
 		return blx__error_set(error, BLX_EBUSY, "listen at %s: %s", text, strerror(errno));
 	}
@@ -201,6 +201,7 @@ static int take_fd(struct blx__listener *listener, const char *text, blx_error *
 	}
 	listener->fd = (int)fd;
 	listener->is_inherited = true;
+	blx__unshared_add(listener->fd);
 	flags = fcntl(listener->fd, F_GETFL);
 	if (fcntl(listener->fd, F_SETFL, flags | O_NONBLOCK) != 0 ||
 		fcntl(listener->fd, F_SETFD, FD_CLOEXEC) != 0) {
@@ -218,11 +219,11 @@ static bool is_fd(const char *text)
 static void listener_free(struct blx__listener *listener)
 {
 	if (listener->fd >= 0 && !listener->is_inherited) {
-		/* A child of the host may have a copy, which would keep the address in use. */
+		/* A new child of the host may have a copy, which would keep the address in use. */
 		(void)shutdown(listener->fd, SHUT_RDWR);
 	}
 	if (listener->fd >= 0) {
-		(void)close(listener->fd);
+		blx__unshared_close(listener->fd);
 	}
 	blx__free(listener->path);
 	blx__free(listener);
@@ -276,7 +277,7 @@ static int listen_found(
 			return 0;
 		}
 		if (listener->fd >= 0) {
-			(void)close(listener->fd);
+			blx__unshared_close(listener->fd);
 		}
 		listener->fd = -1;
 		listener->address[0] = '\0';

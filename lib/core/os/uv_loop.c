@@ -6,19 +6,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
-#include <stdatomic.h>
 #include <unistd.h>
 
 /* The descriptors of a first loop: epoll, an eventfd, the loop's pipe for signals, and the pipe of
  * the process. */
 #define LOOP_FDS 6
 
-static atomic_uint forks;
 static _Thread_local bool is_reserved_for_fork;
 
 static void on_fork_prepare(void)
 {
-	atomic_fetch_add(&forks, 1);
 	is_reserved_for_fork = blx__stdio_reserve();
 }
 
@@ -65,9 +62,4 @@ int blx__uv_loop_init(uv_loop_t *loop)
 		(void)pthread_once(&once, register_fork_handlers);
 	}
 	return rv;
-}
-
-unsigned blx__uv_forks(void)
-{
-	return atomic_load(&forks);
 }

@@ -4,11 +4,11 @@
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
+#include "core/base/unshared_fd.h"
 #include "core/os/fd.h"
 #include "core/os/tcp_far.h"
 #include "core/os/tcp_stats.h"
 #include "core/os/trust.h"
-#include "core/os/uv_loop.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,6 +18,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 /* If the peer does not acknowledge data for this time, it is gone. */
@@ -51,11 +52,12 @@ static void stream_gone(struct blx__stream *stream)
 	INVARIANT(uv->streams > 0);
 
 	(void)blx__env_does(&uv->env, "connection");
-	if (stream->fd >= 0 && stream->forks != blx__uv_forks()) {
+	/* A new child may still have a copy, and then close() alone does not end the connection. */
+	if (stream->fd >= 0 && stream->forks != blx__unshared_forks()) {
 		(void)shutdown(stream->fd, SHUT_RDWR);
 	}
 	if (stream->fd >= 0) {
-		(void)close(stream->fd);
+		blx__unshared_close(stream->fd);
 	}
 	uv->streams--;
 	if (stream->cbs != NULL && stream->cbs->on_close != NULL) {
@@ -288,7 +290,7 @@ static struct blx__stream *stream_create(struct blx__uv *uv)
 	}
 	stream->uv = uv;
 	stream->fd = -1;
-	stream->forks = blx__uv_forks();
+	stream->forks = blx__unshared_forks();
 	blx__post_init(&stream->written_post, on_written_post, stream);
 	blx__post_init(&stream->gone_post, on_ended, stream);
 	uv->streams++;
@@ -311,7 +313,7 @@ struct blx__stream *blx__uv_stream_accepted(struct blx__uv *uv, int fd)
 	struct blx__stream *stream = stream_create(uv);
 
 	if (stream == NULL) {
-		(void)close(fd);
+		blx__unshared_close(fd);
 		return NULL;
 	}
 	stream->fd = fd;
@@ -319,7 +321,7 @@ struct blx__stream *blx__uv_stream_accepted(struct blx__uv *uv, int fd)
 	(void)snprintf(stream->peer, sizeof stream->peer, "a client");
 	if (poll_init(stream) != 0) {
 		uv->streams--;
-		(void)close(fd);
+		blx__unshared_close(fd);
 		blx__free(stream);
 		return NULL;
 	}
@@ -339,7 +341,7 @@ void blx__uv_accept(struct blx__stream *stream, const struct blx__stream_cbs *cb
  * the same number, by which libuv knows what it watches. Returns 0 or an errno. */
 static int socket_make(struct blx__stream *stream, int family)
 {
-	int fd = blx__fd_socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC);
+	int fd = blx__fd_unshared_socket(family);
 	int errnum = 0;
 
 	if (fd < 0) {
@@ -355,7 +357,7 @@ static int socket_make(struct blx__stream *stream, int family)
 	if (dup3(fd, stream->fd, O_CLOEXEC) < 0) {
 		errnum = errno;
 	}
-	(void)close(fd);
+	blx__unshared_close(fd);
 	return errnum;
 }
 
@@ -503,17 +505,21 @@ void blx__uv_far_end(struct blx__stream *stream, struct blx__far_end *ret_far_en
 {
 	struct ucred cred;
 	socklen_t len = sizeof cred;
-	struct sockaddr_storage own;
+	union {
+		struct sockaddr any;
+		struct sockaddr_un un;
+		struct sockaddr_storage storage; /* ends the path with a NUL */
+	} own = {.storage = {0}};
 	socklen_t own_len = sizeof own;
 	char address[BLX__ADDRESS_TEXT_SIZE];
 
 	*ret_far_end = (struct blx__far_end){
 		.kind = BLX__FAR_UNKNOWN, .is_scarce = blx__fd_is_scarce(stream->fd)};
-	if (getsockname(stream->fd, (struct sockaddr *)&own, &own_len) == 0 &&
-		own.ss_family == AF_UNIX &&
+	if (getsockname(stream->fd, &own.any, &own_len) == 0 && own.any.sa_family == AF_UNIX &&
 		getsockopt(stream->fd, SOL_SOCKET, SO_PEERCRED, &cred, &len) == 0) {
 		ret_far_end->kind = BLX__FAR_USER;
-		ret_far_end->uid = blx__uid_is_shared_here(cred.uid) ? BLX__UID_NONE : cred.uid;
+		ret_far_end->uid =
+			blx__uid_is_proof(cred.uid, own.un.sun_path) ? cred.uid : BLX__UID_NONE;
 		ret_far_end->pid = (uint32_t)cred.pid;
 	} else {
 		blx__address_of_peer(stream->fd, address);

@@ -37,7 +37,7 @@ struct blx__stream {
 	struct blx__post gone_post; /* for a CLOSED stream without a libuv handle */
 	struct blx__lookup_req lookup;
 	const struct addrinfo *found_next; /* borrowed from lookup: not tried yet */
-	unsigned forks;                    /* blx__uv_forks() at its creation */
+	unsigned forks;                    /* blx__unshared_forks() at its creation */
 	struct blx__address address;
 	char peer[BLX__ADDRESS_TEXT_SIZE]; /* the address as given */
 	int status;                        /* for on_close */
