@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The sockets and the thread of the name server. No peer can make it wait. */
 #include "core/base/opts.h"
+#include "core/base/unshared_fd.h"
 #include "ops/base/timeout.h"
 #include "ops/discovery/dns_cache.h"
 #include "ops/discovery/dns_forward.h"
@@ -284,6 +285,9 @@ static int sockets_open(blx_dns *dns, const struct addrinfo *at)
 	ok = ok && bind(fds[UDP], at->ai_addr, at->ai_addrlen) == 0 &&
 	     enable(fds[TCP], SOL_SOCKET, SO_REUSEADDR) &&
 	     bind(fds[TCP], at->ai_addr, at->ai_addrlen) == 0 && listen(fds[TCP], SOMAXCONN) == 0;
+	for (size_t i = 0; i < SOCKETS; i++) {
+		blx__unshared_add(fds[i]);
+	}
 	return ok ? 0 : errno;
 }
 
@@ -362,7 +366,7 @@ void blx_dns_free(blx_dns *dns)
 	}
 	for (size_t i = 0; i < SOCKETS; i++) {
 		if (dns->fds[i] >= 0) {
-			(void)close(dns->fds[i]);
+			blx__unshared_close(dns->fds[i]);
 		}
 	}
 	blx__dns_cache_finish(&dns->cache);

@@ -27,6 +27,16 @@ bool blx__file_has(const char *path, const char *text, size_t len)
 	return byte == EOF && at == len;
 }
 
+/* Only root can keep the owner. A hardened unit kills the process even for a needless fchown(). */
+static bool keep_owner(int fd, const struct stat *old)
+{
+	struct stat own;
+
+	return (fstat(fd, &own) == 0 && own.st_uid == old->st_uid && own.st_gid == old->st_gid) ||
+	       fchown(fd, old->st_uid, old->st_gid) == 0 ||
+	       fchown(fd, (uid_t)-1, old->st_gid) == 0 || errno == EPERM;
+}
+
 /* old is NULL for a new file. Returns whether it has succeeded. */
 static bool file_write(const char *path, const struct stat *old, const char *text, size_t len)
 {
@@ -35,10 +45,7 @@ static bool file_write(const char *path, const struct stat *old, const char *tex
 	bool ok = file != NULL;
 
 	if (ok && old != NULL) {
-		/* Only root can keep the owner. */
-		ok = (fchown(fd, old->st_uid, old->st_gid) == 0 ||
-			     fchown(fd, (uid_t)-1, old->st_gid) == 0 || errno == EPERM) &&
-		     fchmod(fd, old->st_mode & 0777) == 0;
+		ok = keep_owner(fd, old) && fchmod(fd, old->st_mode & 0777) == 0;
 	}
 	ok = ok && fwrite(text, 1, len, file) == len && fflush(file) == 0 && fsync(fd) == 0;
 	if (file != NULL) {

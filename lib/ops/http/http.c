@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/opts.h"
+#include "core/base/unshared_fd.h"
 #include "ops/http/http_listen.h"
 #include "ops/http/http_page.h"
 #include "ops/http/http_routes.h"
@@ -23,6 +24,7 @@ struct blx_http {
 	char *address; /* owned */
 	char *tokens;  /* owned; NULL: none */
 	bool is_listening;
+	int fd;    /* the listener, which daemon owns */
 	char *key; /* owned; NULL: no encryption */
 	struct MHD_Daemon *daemon;
 };
@@ -155,6 +157,10 @@ static int serve(blx_http *http, const char *key_file, blx_error *error)
 		errno = 0;
 		http->daemon = daemon_start(http, fd);
 	}
+	if (http->daemon != NULL) {
+		http->fd = fd;
+		blx__unshared_add(fd);
+	}
 	if (fd >= 0 && http->daemon == NULL && errno == ELIBACC) { /* microhttpd_lazy.c */
 		(void)close(fd);
 		return blx__error_set(error, BLX_ENOSYS,
@@ -206,6 +212,7 @@ void blx_http_free(blx_http *http)
 		return;
 	}
 	if (http->daemon != NULL) {
+		blx__unshared_remove(http->fd);
 		MHD_stop_daemon(http->daemon); /* waits for its threads */
 	}
 	blx__sampler_destroy(http->routes.sampler);
