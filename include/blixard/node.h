@@ -21,12 +21,12 @@
  *
  * After a fork() the member runs in the parent only. In the child, all calls on the member
  * and its handle fail with BLX_EFORK. blx_node_free() in the child touches no file,
- * socket or thread of the parent, and frees nothing. The child does inherit the
- * descriptors, including the lock on the data directory. If the child may outlive the
- * parent, it must close them or call exec().
+ * socket or thread of the parent, and frees nothing. The child holds neither the data
+ * directory nor the member's sockets, so it may outlive the parent.
  *
  * Relative paths in blx_node_opts are resolved by blx_node_create(), so the host may call chdir()
- * afterwards. It may close its standard descriptors, and call exit() while members run.
+ * afterwards. It may close its standard descriptors, and call exit() while members run. It may call
+ * chroot() and drop root before or after the creation: see docs/embed/confinement.md.
  * blx_node_create() fails with BLX_EINVAL if SQLite is in single-thread mode, unless the member has
  * BLX_NODE_NO_THREADS. docs/embed/library.md has all that a member needs from its process.
  *
@@ -211,7 +211,10 @@ enum blx_node_flags {
 	 * when it has opened, just before it listens: add drivers and begin your requests there.
 	 * If it cannot open or listen, on_change is called, and blx_node_failure() has the cause.
 	 */
-	BLX_NODE_NO_WAIT = 64
+	BLX_NODE_NO_WAIT = 64,
+	/* Write snapshots and scheduled backups at a lower priority, so they delay writes less.
+	 * This calls setpriority(), for which a hardened unit may kill the process. */
+	BLX_NODE_LOW_PRIORITY_SNAPSHOTS = 128
 };
 
 typedef struct blx_node_opts {

@@ -277,7 +277,9 @@ static int run(blx_client *client, void *data, blx_error *error)
 	int rv = await_leader(schedule, error);
 
 	(void)client;
-	blx__thread_lower_priority();
+	if (schedule->node->lowers_priority) {
+		blx__thread_lower_priority();
+	}
 	while (rv == 0) {
 		if (schedule->shipment.is_running && atomic_load(&schedule->shipment.is_done)) {
 			ship_end(schedule);

@@ -13,6 +13,7 @@
 #include "cluster/raft/members.h"
 #include "core/base/error.h"
 #include "core/base/log.h"
+#include "core/os/data_dir.h"
 #include "core/os/files.h"
 #include "store/request/invite.h"
 
@@ -228,6 +229,9 @@ int blx__first_start(const blx_node_opts *opts, blx_error *error)
 		rv = check_dir(opts, &own, error);
 	} else if (rv == BLX_ENOENT && ways == 1) {
 		rv = make_dir(opts, error);
+		if (rv == 0) {
+			blx__data_dir_adopt(opts->data_dir);
+		}
 	}
 	if (rv == 0 && ways == 1) {
 		blx__earlier_leave_sign(opts);

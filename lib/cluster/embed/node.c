@@ -16,10 +16,12 @@
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
+#include "core/os/data_dir.h"
 #include "core/os/stack.h"
 #include "core/os/tls/tls_files.h"
 #include "core/os/uv_env.h"
 
+#include <fcntl.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
@@ -97,6 +99,15 @@ static int open_inner(const blx_node_opts *opts, blx_node *node, blx_error *erro
 	return call.code;
 }
 
+static void open_data_dir(const blx_node_opts *opts, blx_node *node)
+{
+	blx__uv_env_open_data_dir(node->env, opts->data_dir);
+	if (opts->watermark_path != NULL) { /* the first start has left an empty one */
+		blx__data_dir_give(node->env->files->data_dir,
+			(struct blx__at){AT_FDCWD, opts->watermark_path}, S_IFREG);
+	}
+}
+
 /* Encrypts the connections of this member once it has a key. */
 static int open_tls(const blx_node_opts *opts, blx_node *node, blx_error *error)
 {
@@ -148,7 +159,7 @@ static int flags_check(const struct blx__node_kind *kind, uint32_t flags, blx_er
 	return blx__flags_check(flags,
 		BLX_NODE_HOST_LOOP | BLX_NODE_INSECURE_TRANSPORT | BLX_NODE_LEASE_READS |
 			BLX_NODE_SERVICES | BLX_NODE_NO_THREADS | BLX_NODE_BOOTSTRAP |
-			BLX_NODE_NO_WAIT,
+			BLX_NODE_NO_WAIT | BLX_NODE_LOW_PRIORITY_SNAPSHOTS,
 		"blx_node_opts", BLX_OUTCOME_NONE, error);
 }
 
@@ -163,10 +174,12 @@ static void close_tls(blx_node *node)
 /* Loads the data. May be repeated after a failure, unless that has left node->node set. */
 static int open_member(const blx_node_opts *opts, blx_node *node, blx_error *error)
 {
-	int rv = open_tls(opts, node, error);
+	int rv;
 
 	PRE(node->node == NULL);
 
+	open_data_dir(opts, node);
+	rv = open_tls(opts, node, error);
 	rv = rv != 0 ? rv : open_inner(opts, node, error);
 	if (rv != 0) {
 		close_tls(node);
@@ -236,6 +249,23 @@ static int open_now(const blx_node_opts *user_opts, blx_node *node, blx_error *e
 	return rv;
 }
 
+static int open_env(const blx_node_opts *opts, blx_node *node, blx_error *error)
+{
+	int rv = blx__uv_env_create(&node->env, error);
+
+	if (rv != 0) {
+		return rv;
+	}
+	if ((opts->flags & BLX_NODE_NO_THREADS) != 0) {
+		blx__uv_env_limit_threads(node->env, BLX__UV_THREADS_NONE);
+	}
+	node->lowers_priority = (opts->flags & BLX_NODE_LOW_PRIORITY_SNAPSHOTS) != 0;
+	if (node->lowers_priority) {
+		blx__uv_env_lower_priority(node->env);
+	}
+	return 0;
+}
+
 static int create(const struct blx__node_kind *kind, const blx_node_opts *opts, blx_node **ret_node,
 	blx_error *error)
 {
@@ -252,10 +282,7 @@ static int create(const struct blx__node_kind *kind, const blx_node_opts *opts, 
 	node->host_loop = (opts->flags & (BLX_NODE_HOST_LOOP | BLX_NODE_NO_THREADS)) != 0;
 	node->on_change = opts->on_change;
 	node->data = opts->data;
-	rv = blx__uv_env_create(&node->env, error);
-	if (rv == 0 && (opts->flags & BLX_NODE_NO_THREADS) != 0) {
-		blx__uv_env_limit_threads(node->env, BLX__UV_THREADS_NONE);
-	}
+	rv = open_env(opts, node, error);
 	if (rv == 0) {
 		rv = (opts->flags & BLX_NODE_NO_WAIT) != 0
 			     ? blx__opener_create(node->env, opts, &cbs, node, &node->opener, error)

@@ -45,6 +45,7 @@ struct blx_node {
 	const struct blx__node_kind *kind; /* static */
 	struct blx__opener *opener;        /* owned; NULL: without BLX_NODE_NO_WAIT */
 	bool host_loop;
+	bool lowers_priority; /* BLX_NODE_LOW_PRIORITY_SNAPSHOTS */
 	atomic_bool has_left; /* blx_node_leave() has succeeded; the member learns that later */
 	struct blx__root_drop root_drop;
 	/* value of blx__forks() at creation; if it has changed, the node is unusable */

@@ -192,13 +192,13 @@ static void slice(struct blx__opener *opener)
 
 /* ---- step 1 ---------------------------------------------------------------------- */
 
-static bool is_locked(const char *dir, blx_error *ret_cause)
+static bool is_locked(const struct blx__files *files, const char *dir, blx_error *ret_cause)
 {
 	struct blx__file *lock;
-	int rv = blx__identity_lock(&blx__files_posix, dir, &lock, ret_cause);
+	int rv = blx__identity_lock(files, dir, &lock, ret_cause);
 
 	if (rv == 0) {
-		blx__files_posix.ops->close(lock);
+		files->ops->close(lock);
 	}
 	return rv == BLX_EINUSE;
 }
@@ -206,7 +206,7 @@ static bool is_locked(const char *dir, blx_error *ret_cause)
 static void attempt(struct blx__opener *opener)
 {
 	blx_error_init(&opener->result);
-	if (is_locked(opener->copy.opts.data_dir, &opener->result)) {
+	if (is_locked(opener->env->files, opener->copy.opts.data_dir, &opener->result)) {
 		opener->in_use_ns = 0;
 		retry(opener, &opener->result, LOCK_POLL_MS);
 		return;
@@ -244,6 +244,7 @@ int blx__opener_create(struct blx__env *env, const blx_node_opts *opts,
 		blx__free(opener);
 		return blx__error_set(error, BLX_ENOMEM, "create a member: out of memory");
 	}
+	blx__uv_env_open_data_dir(env, opener->copy.opts.data_dir); /* root may then lock it */
 	opener->env = env;
 	opener->cbs = cbs;
 	opener->data = data;

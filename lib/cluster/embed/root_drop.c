@@ -3,6 +3,7 @@
 
 #include "cluster/member/impl.h"
 #include "cluster/snapshot/dir.h"
+#include "core/os/data_dir.h"
 #include "core/os/fd.h"
 
 #include <dirent.h>
@@ -21,35 +22,36 @@
 /* The levels of directories in a data directory. */
 #define DEPTH_MAX 4
 
-static bool is_denied(const char *path, int mode)
+static bool is_denied(struct blx__at at, int mode)
 {
-	return faccessat(AT_FDCWD, path, mode, AT_EACCESS) != 0 && errno == EACCES;
+	return faccessat(at.fd, at.path, mode, AT_EACCESS) != 0 && errno == EACCES;
 }
 
 /* Returns whether this user cannot use a file at or below the path. The path then names it. */
 /* NOLINTNEXTLINE(misc-no-recursion): DEPTH_MAX bounds it */
-static bool find_denied(char path[PATH_MAX], unsigned depth)
+static bool find_denied(const struct blx__data_dir *data, char path[PATH_MAX], unsigned depth)
 {
+	struct blx__at at = blx__data_dir_at(data, path);
 	size_t len = strlen(path);
 	const struct dirent *entry;
 	bool is_found = false;
 	struct stat info;
 	DIR *dir;
 
-	if (stat(path, &info) != 0) {
+	if (fstatat(at.fd, at.path, &info, 0) != 0) {
 		return errno == EACCES;
 	}
 	if (!S_ISDIR(info.st_mode)) {
-		return S_ISREG(info.st_mode) && is_denied(path, R_OK | W_OK);
+		return S_ISREG(info.st_mode) && is_denied(at, R_OK | W_OK);
 	}
-	if (is_denied(path, R_OK | W_OK | X_OK)) {
+	if (is_denied(at, R_OK | W_OK | X_OK)) {
 		return true;
 	}
-	dir = depth < DEPTH_MAX ? blx__fd_opendir(AT_FDCWD, path, 0) : NULL;
+	dir = depth < DEPTH_MAX ? blx__fd_opendir(at.fd, at.path, 0) : NULL;
 	while (dir != NULL && !is_found && (entry = readdir(dir)) != NULL) {
 		if (entry->d_name[0] != '.' && strcmp(entry->d_name, "lost+found") != 0) {
 			(void)snprintf(path + len, PATH_MAX - len, "/%s", entry->d_name);
-			is_found = find_denied(path, depth + 1);
+			is_found = find_denied(data, path, depth + 1);
 		}
 	}
 	if (dir != NULL) {
@@ -60,15 +62,17 @@ static bool find_denied(char path[PATH_MAX], unsigned depth)
 
 /* The files beside these directories are open already, or are replaced as a whole, or belong to the
  * program. The member needs no right to write them. */
-static bool find_denied_data(const char *data_dir, char ret_path[PATH_MAX])
+static bool find_denied_data(const struct blx__root_drop *drop, char ret_path[PATH_MAX])
 {
 	static const char *const names[] = {"wal", "snapshots", BLX__SNAPSHOT_GROUPS_DIR};
-	bool is_found = is_denied(data_dir, R_OK | W_OK | X_OK);
+	const struct blx__data_dir *data = drop->env->files->data_dir;
+	const char *data_dir = drop->node->data_dir;
+	bool is_found = is_denied(blx__data_dir_at(data, data_dir), R_OK | W_OK | X_OK);
 
 	(void)snprintf(ret_path, PATH_MAX, "%s", data_dir);
 	for (size_t i = 0; !is_found && i < sizeof names / sizeof names[0]; i++) {
 		(void)snprintf(ret_path, PATH_MAX, "%s/%s", data_dir, names[i]);
-		is_found = find_denied(ret_path, 1);
+		is_found = find_denied(data, ret_path, 1);
 	}
 	return is_found;
 }
@@ -86,7 +90,7 @@ static int drop_check(struct blx__root_drop *drop, blx_error *error)
 		return 0;
 	}
 	atomic_store(&drop->is_root, false);
-	if (!find_denied_data(drop->node->data_dir, path)) {
+	if (!find_denied_data(drop, path)) {
 		return 0;
 	}
 	return blx__error_set(error, BLX_EPERM,

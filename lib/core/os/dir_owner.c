@@ -60,6 +60,10 @@ int blx__dir_owner_check(const struct blx__files *files, const char *dir, blx_er
 	if (files->ops->identify == NULL) {
 		return 0; /* a simulated file system has no other users */
 	}
+	if (files->data_dir != NULL && geteuid() == 0) {
+		return 0; /* the host may yet drop root, and its new files go to the member's user
+			   */
+	}
 	path = blx__strjoin(dir, "/", "member.json");
 	if (path == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "use %s: out of memory", dir);

@@ -8,7 +8,8 @@
 #include "core/os/files.h"
 
 /* Returns BLX_EPERM if the member in the directory is another user's. The member's user is the
- * owner of member.json, and not of the directory. Blocks. */
+ * owner of member.json, and not of the directory. Root may run any member (os/data_dir.h), but not
+ * change one offline. Blocks. */
 int blx__dir_owner_check(const struct blx__files *files, const char *dir, blx_error *error);
 
 #endif

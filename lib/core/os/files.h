@@ -16,6 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct blx__data_dir;
 struct blx__files;
 
 /* An open file. Used by one thread at a time. */
@@ -79,6 +80,8 @@ struct blx__files_ops {
 struct blx__files {
 	const struct blx__files_ops *ops;
 	void *impl;
+	const struct blx__data_dir
+		*data_dir; /* borrowed; for the host's file system; may be NULL */
 };
 
 /* The host's own file system. */

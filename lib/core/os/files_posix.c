@@ -4,6 +4,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/base/unshared_fd.h"
+#include "core/os/data_dir.h"
 #include "core/os/fd.h"
 #include "core/os/fiber.h"
 #include "core/os/unlink.h"
@@ -37,11 +39,17 @@ struct posix_file {
 	struct blx__file file;
 	int fd;
 	bool is_locked;
+	bool is_shared; /* a fork came while it was opened, so a child may have a copy */
 };
 
 static int fd_of(const struct blx__file *file)
 {
 	return ((const struct posix_file *)file)->fd;
+}
+
+static struct blx__at at_of(const struct blx__files *files, const char *path)
+{
+	return blx__data_dir_at(files->data_dir, path);
 }
 
 /* Finds the owner if the path is, or lies below, another user's file in a directory of this user.
@@ -92,13 +100,39 @@ static int open_flags(unsigned flags)
 	return result;
 }
 
-static int open_fd(const char *path, unsigned flags)
+/* Sets is_shared. Returns the descriptor, or -1 with errno. */
+static int open_unshared(struct posix_file *file, int flags)
 {
+	struct blx__at at = at_of(file->file.files, file->file.path);
+	unsigned forks = blx__unshared_forks();
 	int fd;
 
 	do {
-		fd = blx__fd_open(path, open_flags(flags), 0600);
+		fd = blx__fd_openat(at.fd, at.path, flags, 0600);
 	} while (fd < 0 && errno == EINTR);
+	if (fd >= 0) {
+		blx__unshared_add(fd);
+		file->is_shared = forks != blx__unshared_forks();
+	}
+	return fd;
+}
+
+static void give(const struct blx__files *files, const char *path, mode_t type)
+{
+	struct blx__at at = at_of(files, path);
+
+	if (at.fd != AT_FDCWD) {
+		blx__data_dir_give(files->data_dir, at, type);
+	}
+}
+
+static int open_fd(struct posix_file *file, unsigned flags)
+{
+	int fd = open_unshared(file, open_flags(flags));
+
+	if (fd >= 0 && (flags & BLX__OPEN_CREATE) != 0) {
+		give(file->file.files, file->file.path, S_IFREG);
+	}
 	if (fd >= 0 && (flags & BLX__OPEN_DIRECT) != 0) {
 		/* Some file systems do not support O_DIRECT. If open() asks for it, they
 		 * refuse only after they have made the file, and a retry with O_EXCL then
@@ -133,11 +167,12 @@ static void posix_close_file(struct blx__file *file)
 {
 	struct flock unlock = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
 
-	/* A child of the host may have a copy of the descriptor, which would keep the lock. */
+	/* A new child of the host may have a copy of the descriptor, which would keep the lock. */
 	if (((struct posix_file *)file)->is_locked) {
 		(void)fcntl(fd_of(file), F_OFD_SETLK, &unlock);
 	}
 	/* Whatever had to be durable was synced before, so a failure here does not matter. */
+	blx__unshared_remove(fd_of(file));
 	(void)close(fd_of(file));
 	blx__free(file->path);
 	blx__free(file);
@@ -156,7 +191,7 @@ static int posix_open(const struct blx__files *files, const char *path, unsigned
 		return blx__error_set(error, BLX_ENOMEM, "open %s: out of memory", path);
 	}
 	file->file.files = files;
-	file->fd = open_fd(path, flags);
+	file->fd = open_fd(file, flags);
 	if (file->fd < 0) {
 		int errnum = errno;
 
@@ -307,6 +342,22 @@ static int posix_size(struct blx__file *file, uint64_t *ret_size, blx_error *err
 	return 0;
 }
 
+/* A child with a copy of the descriptor would share the lock, and keep it after a crash. */
+static bool reopen_if_shared(struct posix_file *file)
+{
+	while (file->is_shared) {
+		int fd = open_unshared(file, fcntl(file->fd, F_GETFL) | O_CLOEXEC | O_NOFOLLOW);
+
+		if (fd < 0) {
+			return false;
+		}
+		blx__unshared_remove(file->fd);
+		(void)close(file->fd);
+		file->fd = fd;
+	}
+	return true;
+}
+
 static int posix_lock(struct blx__file *file, blx_error *error)
 {
 	/* The lock belongs to the open file, not to the process. It therefore also keeps out
@@ -315,6 +366,9 @@ static int posix_lock(struct blx__file *file, blx_error *error)
 	bool is_shared = (fcntl(fd_of(file), F_GETFL) & O_ACCMODE) == O_RDONLY;
 	struct flock lock = {.l_type = is_shared ? F_RDLCK : F_WRLCK, .l_whence = SEEK_SET};
 
+	if (!reopen_if_shared((struct posix_file *)file)) {
+		return fail(error, "lock", file->path, errno);
+	}
 	if (fcntl(fd_of(file), F_OFD_SETLK, &lock) == 0) {
 		((struct posix_file *)file)->is_locked = true;
 		return 0;
@@ -331,8 +385,12 @@ static int posix_lock(struct blx__file *file, blx_error *error)
 static int posix_rename(
 	const struct blx__files *files, const char *from, const char *to, blx_error *error)
 {
-	(void)files;
-	return rename(from, to) == 0 ? 0 : fail(error, "rename", from, errno);
+	struct blx__at old = at_of(files, from);
+	struct blx__at new = at_of(files, to);
+
+	return renameat(old.fd, old.path, new.fd, new.path) == 0
+		       ? 0
+		       : fail(error, "rename", from, errno);
 }
 
 static int posix_remove(const struct blx__files *files, const char *path, blx_error *error)
@@ -342,13 +400,14 @@ static int posix_remove(const struct blx__files *files, const char *path, blx_er
 
 static int posix_make_dir(const struct blx__files *files, const char *path, blx_error *error)
 {
+	struct blx__at at = at_of(files, path);
 	struct stat info;
 
-	(void)files;
-	if (mkdir(path, 0700) == 0) {
+	if (mkdirat(at.fd, at.path, 0700) == 0) {
+		give(files, path, S_IFDIR);
 		return 0;
 	}
-	if (errno == EEXIST && stat(path, &info) == 0) {
+	if (errno == EEXIST && fstatat(at.fd, at.path, &info, 0) == 0) {
 		return S_ISDIR(info.st_mode) ? 0 : fail(error, "make directory", path, ENOTDIR);
 	}
 	return fail(error, "make directory", path, errno);
@@ -356,10 +415,10 @@ static int posix_make_dir(const struct blx__files *files, const char *path, blx_
 
 static int posix_sync_dir(const struct blx__files *files, const char *path, blx_error *error)
 {
-	int fd = blx__fd_open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0);
+	struct blx__at at = at_of(files, path);
+	int fd = blx__fd_openat(at.fd, at.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0);
 	int rv = 0;
 
-	(void)files;
 	if (fd < 0) {
 		return fail(error, "open", path, errno);
 	}
@@ -401,10 +460,9 @@ static int names_add(struct names *names, const char *name)
 	return 0;
 }
 
-static int names_read(struct names *names, const char *path, blx_error *error)
+static int names_read(struct names *names, struct blx__at at, const char *path, blx_error *error)
 {
-	BLX__RESERVE_STDIO;
-	DIR *dir = opendir(path);
+	DIR *dir = blx__fd_opendir(at.fd, at.path, 0);
 	struct dirent *entry;
 	int rv = 0;
 
@@ -436,10 +494,9 @@ static int posix_list(const struct blx__files *files, const char *path,
 	void (*cb)(const char *name, void *data), void *data, blx_error *error)
 {
 	struct names names = {NULL, 0, 0};
-	int rv = names_read(&names, path, error);
+	int rv = names_read(&names, at_of(files, path), path, error);
 	size_t i;
 
-	(void)files;
 	if (rv == 0 && names.count > 0) {
 		qsort(names.list, names.count, sizeof *names.list, compare_names);
 	}
@@ -455,8 +512,7 @@ static int posix_free_space(
 {
 	struct statvfs info;
 
-	(void)files;
-	if (statvfs(path, &info) != 0) {
+	if (blx__data_dir_statvfs(files->data_dir, path, &info) != 0) {
 		return fail(error, "look at the free space of", path, errno);
 	}
 	*ret_bytes = info.f_blocks == 0 ? FREE_UNLIMITED : (uint64_t)info.f_bavail * info.f_frsize;
@@ -468,8 +524,7 @@ static int posix_identify(
 {
 	struct stat info;
 
-	(void)files;
-	if (stat(path, &info) != 0) {
+	if (blx__data_dir_stat(files->data_dir, path, &info) != 0) {
 		return blx__code_of_errno(errno);
 	}
 	*ret_id = (struct blx__file_id){.device = info.st_dev, .inode = info.st_ino};

@@ -22,8 +22,8 @@ void blx__thread_run_two(void *(*run)(void *), void *first, void *second);
  * of the time of another busy thread. With much less, a busy host would finish no snapshot. */
 #define BLX__THREAD_NICE_STEPS 5
 
-/* Lets other threads use processor and disk before the calling one. This cannot be undone. Does
- * nothing where a sandbox forbids it. */
+/* Lets other threads use processor and disk before the calling one. This cannot be undone. A
+ * sandbox may kill the process for it, so call it only if the host has asked for it. */
 void blx__thread_lower_priority(void);
 
 /* For threads that another library starts during a call: they inherit what the caller blocks. */

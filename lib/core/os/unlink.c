@@ -2,6 +2,7 @@
 #include "core/os/unlink.h"
 
 #include "core/base/mem.h"
+#include "core/os/data_dir.h"
 #include "core/os/fd.h"
 #include "core/os/fiber.h"
 
@@ -21,14 +22,15 @@
 #define STEPS_MAX      256
 
 /* Returns a descriptor if the path names a large file that may be written. Otherwise -1. */
-static int open_if_large(const char *path)
+static int open_if_large(struct blx__at at)
 {
 	struct stat info;
 
-	if (lstat(path, &info) != 0 || !S_ISREG(info.st_mode) || info.st_size <= LARGE_BYTES) {
+	if (fstatat(at.fd, at.path, &info, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(info.st_mode) ||
+		info.st_size <= LARGE_BYTES) {
 		return -1;
 	}
-	return blx__fd_open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0);
+	return blx__fd_openat(at.fd, at.path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0);
 }
 
 /* A user may be copying a backup, and must get all of it. The kernel grants a write lease only
@@ -62,8 +64,9 @@ static void truncate_in_steps(int fd, off_t size)
 
 int blx__unlink_gradually(const struct blx__files *files, const char *path)
 {
-	int fd = open_if_large(path);
-	int rv = unlink(path);
+	struct blx__at at = blx__data_dir_at(files->data_dir, path);
+	int fd = open_if_large(at);
+	int rv = unlinkat(at.fd, at.path, 0);
 	int errnum = errno;
 	struct stat info;
 

@@ -288,6 +288,20 @@ void blx__uv_env_limit_threads(struct blx__env *env, enum blx__uv_threads thread
 	env->ops = &threadless_ops;
 }
 
+void blx__uv_env_lower_priority(struct blx__env *env)
+{
+	blx__uv_of(env)->lowers_priority = true;
+}
+
+void blx__uv_env_open_data_dir(struct blx__env *env, const char *path)
+{
+	struct blx__uv *uv = blx__uv_of(env);
+
+	blx__data_dir_finish(&uv->data_dir);
+	blx__data_dir_open(&uv->data_dir, path);
+	uv->spare.files.data_dir = &uv->data_dir;
+}
+
 bool blx__uv_env_is_threadless(const struct blx__env *env)
 {
 	return env->ops == &threadless_ops;
@@ -397,6 +411,7 @@ void blx__uv_env_destroy(struct blx__env *env)
 	i = (unsigned)uv_loop_close(&uv->loop);
 	POST(i == 0);
 	blx__spare_fds_finish(&uv->spare);
+	blx__data_dir_finish(&uv->data_dir);
 	blx__heap_finish(&uv->timers);
 	(void)pthread_mutex_destroy(&uv->lock);
 	blx__free(uv->read_buf);

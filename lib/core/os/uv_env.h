@@ -27,6 +27,12 @@ enum blx__uv_threads {
 /* Call before the first work. */
 void blx__uv_env_limit_threads(struct blx__env *env, enum blx__uv_threads threads);
 
+/* Call before the first work. The thread of BLX__QUEUE_WORK then gets a lower priority. */
+void blx__uv_env_lower_priority(struct blx__env *env);
+
+/* Call while no file of the env is open: see os/data_dir.h. */
+void blx__uv_env_open_data_dir(struct blx__env *env, const char *path);
+
 /* ANY THREAD, any env. Returns whether blx__uv_env_limit_threads() took its workers. */
 bool blx__uv_env_is_threadless(const struct blx__env *env);
 

@@ -5,6 +5,7 @@
 
 #include "core/base/heap.h"
 #include "core/base/list.h"
+#include "core/os/data_dir.h"
 #include "core/os/env.h"
 #include "core/os/fiber.h"
 #include "core/os/spare_fds.h"
@@ -48,6 +49,7 @@ struct blx__uv {
 	bool idling;
 	enum blx__uv_threads threads;
 	bool has_refused_name;
+	bool lowers_priority; /* set before the first work */
 
 	pthread_mutex_t lock;
 	struct blx__list posts;    /* under lock */
@@ -60,6 +62,7 @@ struct blx__uv {
 	_Atomic uint64_t busy_max_ns;
 	struct blx__stalls stalls;
 
+	struct blx__data_dir data_dir;
 	struct blx__spare_fds spare;
 	struct blx__lookups lookups;
 	unsigned streams;  /* streams and listeners that still exist */

@@ -45,7 +45,7 @@ static void *worker_main(void *data)
 	struct blx__worker *worker = data;
 	struct blx__work *work;
 
-	if (worker == &worker->uv->workers[BLX__QUEUE_WORK]) {
+	if (worker->uv->lowers_priority && worker == &worker->uv->workers[BLX__QUEUE_WORK]) {
 		blx__thread_lower_priority(); /* writes go before snapshots */
 	}
 	while ((work = work_wait(worker)) != NULL) {

@@ -875,7 +875,8 @@ static int try_to_create(void)
 }
 
 /* Without root, no file can be given away. */
-Test(life, root_does_not_begin_to_write_to_the_member_of_another_user, .init = begin, .fini = end)
+Test(life, root_runs_the_member_of_another_user_but_does_not_change_it_offline, .init = begin,
+	.fini = end)
 {
 	one_stop(&one);
 	if (geteuid() != 0) {
@@ -885,12 +886,13 @@ Test(life, root_does_not_begin_to_write_to_the_member_of_another_user, .init = b
 	cr_assert_eq(try_to_create(), 0, "the files are root's: %s", one.error.message);
 
 	give(OTHER_UID, ".");
-	one_says(&one, try_to_create(), BLX_EPERM, "run this as that user");
+	cr_assert_eq(try_to_create(), 0, "it may drop root: %s", one.error.message);
 	one_says(&one, blx_node_rebuild(one.data_dir, BLX_REBUILD_FORCE, &one.error), BLX_EPERM,
 		"run this as that user");
 
 	give(0, "wal/wal.mark");
-	cr_assert_eq(try_to_create(), 0, "root has run it before: %s", one.error.message);
+	cr_assert_neq(blx_node_rebuild(one.data_dir, BLX_REBUILD_FORCE, &one.error), BLX_EPERM,
+		"root has run it before: %s", one.error.message);
 }
 
 Test(life, root_reads_the_key_of_another_user_but_makes_none, .init = begin, .fini = end)

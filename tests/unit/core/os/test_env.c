@@ -314,11 +314,17 @@ static int nice_of(enum blx__queue queue)
 	return value;
 }
 
+Test(env, no_thread_changes_its_priority_unasked, .init = begin, .fini = end)
+{
+	cr_assert_eq(nice_of(BLX__QUEUE_WORK), getpriority(PRIO_PROCESS, 0));
+}
+
 Test(env, only_the_thread_of_snapshots_has_a_lower_priority, .init = begin, .fini = end)
 {
 	int own = getpriority(PRIO_PROCESS, 0);
 	int lower = own + BLX__THREAD_NICE_STEPS;
 
+	blx__uv_env_lower_priority(env);
 	cr_assert_eq(nice_of(BLX__QUEUE_WORK), lower < PRIO_MAX ? lower : PRIO_MAX - 1);
 	cr_assert_eq(nice_of(BLX__QUEUE_DISK), own);
 	cr_assert_eq(getpriority(PRIO_PROCESS, 0), own);
