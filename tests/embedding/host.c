@@ -195,8 +195,8 @@ bool has_succeeded(pid_t pid)
 
 static const struct host_case *find_case(const char *name)
 {
-	static const struct host_case *const lists[] = {
-		lease_cases, library_cases, process_cases, setting_cases, thread_cases};
+	static const struct host_case *const lists[] = {confined_cases, fork_cases, lease_cases,
+		library_cases, process_cases, setting_cases, thread_cases};
 
 	for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
 		for (const struct host_case *one = lists[i]; one->name != NULL; one++) {

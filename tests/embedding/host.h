@@ -17,6 +17,8 @@ struct host_case {
 };
 
 /* Each list ends with an empty case. */
+extern const struct host_case confined_cases[];
+extern const struct host_case fork_cases[];
 extern const struct host_case lease_cases[];
 extern const struct host_case library_cases[];
 extern const struct host_case process_cases[];
@@ -51,6 +53,9 @@ void fill(blx_node *node);
 
 /* Starts the member again, and checks that it has all values of fill(). */
 void check_filled(const char *dir);
+
+/* Takes three members at this host, and their clients, from the bootstrap to the end. */
+void live_whole_life(const char *host);
 
 /* Returns the code of the statement. */
 int query(blx_client *client, const char *sql);
