@@ -16,6 +16,8 @@ examples += { 'observed': executable('example-observed', files('observed.c'),
   dependencies: [dep_blixard_ops], install: false) }
 examples += { 'tenants': executable('example-tenants', files('tenants.c'),
   dependencies: [dep_module['migration'], dep_threads], install: false) }
+redis_module = shared_module('example-redis', files('redis/module.c'), name_prefix: '',
+  dependencies: [dep_blixard], install: false)
 subdir('loops')
 foreach name : with_sim ? ['fencing', 'testcluster'] : []
   examples += { name: executable('example-' + name, files(name + '.c'),
