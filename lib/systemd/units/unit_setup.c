@@ -29,7 +29,8 @@
 #include <syslog.h>
 #include <unistd.h>
 
-#define TEXT_SIZE 4096
+#define NIXOS_PROGRAMS "/run/current-system/sw/bin"
+#define TEXT_SIZE      4096
 
 /* Interval between the attempts to start a guard that no unit needs. */
 #define GUARD_OFFER_MS 5000
@@ -463,6 +464,17 @@ static int add_setup(struct blx__unit_manager *manager, sd_bus_message *m, const
 	return rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "After", "as", 1, BLX__GUARD_UNIT);
 }
 
+/* The default PATH of NixOS's system manager has only systemd's own programs. A variable of the
+ * service comes later, and replaces this one. */
+static int add_search_path(const struct blx__unit_manager *manager, sd_bus_message *m)
+{
+	if (strcmp(manager_name(manager), "system") != 0 || access(NIXOS_PROGRAMS, F_OK) != 0) {
+		return 0;
+	}
+	return sd_bus_message_append(
+		m, "(sv)", "Environment", "as", 1, "PATH=/run/wrappers/bin:" NIXOS_PROGRAMS);
+}
+
 /* A script notifies by a child process, systemd-notify. */
 static int add_type(sd_bus_message *m, const struct blx__unit_setup *setup)
 {
@@ -501,6 +513,7 @@ sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, s
 	if (setup->exclusive && blx__unit_runs_nothing(unit, setup->argv[0])) {
 		return end(m, rv < 0 ? rv : add_nothing(manager, m, unit, setup));
 	}
+	rv = rv < 0 ? rv : add_search_path(manager, m);
 	rv = rv < 0 ? rv : add_type(m, setup);
 	rv = rv < 0 ? rv
 		    : blx__unit_command_append(m, manager->owner->guard_command, setup,
@@ -591,6 +604,7 @@ static sd_bus_message *check_message(struct blx__unit_manager *manager, sd_bus *
 	(void)snprintf(run->unit, sizeof run->unit, "%s-%016" PRIx64 ".service", tag,
 		blx__random_u64(manager->owner->env));
 	rv = begin(bus, unit, setup->service, "inactive-or-failed", &m);
+	rv = rv < 0 ? rv : add_search_path(manager, m);
 	rv = rv < 0 ? rv : blx__unit_command_append(m, launcher, setup, 0);
 	rv = rv < 0 ? rv
 		    : sd_bus_message_append(m, "(sv)(sv)(sv)(sv)", "Type", "s", "oneshot",

@@ -193,6 +193,21 @@ reloads() {
 	done
 }
 
+like_nixos() {
+	echo "-- where NixOS has its programs, a command, its check and exec find them"
+	on 'mkdir -p /run/current-system/sw/bin; ln -s /bin/sleep /run/current-system/sw/bin/nap'
+	allow nix.service mine.service "command /bin/sh" "env PATH"
+	b apply --wait - >/dev/null <<-YAML
+		services:
+		  nix: {wanted: running, user: shop, command: [/bin/sh, -c, nap infinity], check: {command: [/bin/sh, -c, nap 0]}}
+		  mine: {wanted: running, user: shop, command: [/bin/sh, -c, sleep infinity], env: {PATH: /usr/bin}}
+	YAML
+	expect 0 "" x nix -- nap 0
+	expect 0 "" x mine -- sh -c '[ "$PATH" = /usr/bin ]'
+	on rm -r /run/current-system
+	b svc stop nix --wait >/dev/null
+}
+
 users() {
 	echo "-- a user that was removed is made again, and the log says why one cannot be made"
 	allow v.service "command /bin/sh" "credential c"
@@ -215,5 +230,6 @@ stays_secret
 refusals
 execs
 reloads
+like_nixos
 users
 echo "OK"
