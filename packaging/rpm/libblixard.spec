@@ -64,7 +64,7 @@ systemd-sysusers %{_sysusersdir}/blixard.conf && systemd-tmpfiles --create %{_tm
 %systemd_post blixard.service
 
 %preun -n blixard
-%systemd_preun blixard.service blixard-data.socket
+%systemd_preun blixard.service blixard-agentd.service blixard-agentd.socket blixard-data.socket blixard-exec.socket blixard-logs.socket blixard-programs.socket blixard-vm.socket
 
 # Services of the cluster run on while the member is restarted.
 %postun -n blixard
