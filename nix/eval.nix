@@ -17,12 +17,13 @@ let
       networking.firewall.allowedTCPPorts = lib.mkOption { type = lib.types.listOf lib.types.port; };
       networking.firewall.allowedTCPPortRanges = lib.mkOption { type = lib.types.listOf lib.types.anything; };
       microvm = any;
+      system = any;
       users = any;
       systemd = any;
     };
   };
   config = (lib.evalModules {
-    specialArgs.pkgs = { gnutar = "/gnutar"; };
+    specialArgs.pkgs = { gnused = "/gnused"; gnutar = "/gnutar"; };
     modules = [
       ./module.nix
       stubs
@@ -35,6 +36,8 @@ let
           microvms.enable = true;
         };
         microvm = { host.enable = true; stateDir = "/var/lib/microvms"; };
+        users.mutableUsers = false;
+        systemd.package = "/systemd";
       }
     ];
   }).config;
@@ -49,4 +52,6 @@ assert config.systemd.sockets.blixard-logs.wantedBy == [ "sockets.target" ];
 assert config.systemd.sockets.blixard-vm.wantedBy == [ "sockets.target" ];
 assert !config.systemd.services.blixard.stopIfChanged;
 assert !config.systemd.services.blixard-agentd.stopIfChanged;
-{ inherit (config) users systemd; }
+assert !config.systemd.services."blixard-drbd@".restartIfChanged;
+assert config.system.activationScripts.users.deps == [ "blixard-save-users" ];
+{ inherit (config) system systemd users; }

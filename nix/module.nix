@@ -29,6 +29,13 @@ let
     builtins.any (pattern: builtins.match (regexOf pattern) "microvm@${name}.service" != null) vmPatterns;
   declaredVms = builtins.filter isManaged (builtins.attrNames (config.microvm.vms or { }));
   otherwise = "or leave it out of services.blixard.microvms.names";
+
+  # They run the drbdadm of services.drbd.
+  drbd = { restartIfChanged = false; path = [ "/run/current-system/sw" ]; };
+
+  # NixOS's own script then removes each user that the configuration lacks. Userborn and systemd-sysusers do not.
+  removesUsers = !config.users.mutableUsers
+    && !(config.services.userborn.enable or false) && !(config.systemd.sysusers.enable or false);
 in
 {
   options.services.blixard = {
@@ -73,6 +80,12 @@ in
       default = false;
       description = "Whether to open the port in the firewall, and with microvms.enable or a data line with copy=yes in allow the ports of migrations.";
     };
+
+    openAutoPorts = lib.mkOption {
+      type = lib.types.bool;
+      default = false;
+      description = "Whether to open the TCP ports 20000 to 29999, from which services get their ports `auto`. That exposes any other server in this range, too.";
+    };
   };
 
   config = lib.mkIf cfg.enable {
@@ -100,6 +113,7 @@ in
       serviceConfig.ExecStart = [ "" "${cfg.package}/sbin/blixard-helper vm --dir ${config.microvm.stateDir}" ];
       serviceConfig.ReadWritePaths = [ config.microvm.stateDir ];
       path = [ pkgs.gnutar ]; # copies shares
+      restartIfChanged = false; # as the other helpers below
     };
     # With the default limit and RestartSec=5s, a guest that always crashes would never fail.
     systemd.services."microvm@" = lib.mkIf cfg.microvms.enable {
@@ -122,7 +136,7 @@ in
       lib.optional (cfg.openFirewall && (cfg.microvms.enable || copiesData) && migrationPorts != null) {
         from = lib.toInt (builtins.elemAt migrationPorts 0);
         to = lib.toInt (builtins.elemAt migrationPorts 1);
-      };
+      } ++ lib.optional cfg.openAutoPorts { from = 20000; to = 29999; };
 
     users.users.blixard = {
       isSystemUser = true;
@@ -130,6 +144,18 @@ in
       home = "/var/lib/blixard";
     };
     users.groups.blixard = { };
+    # The services of the users that this host has made keep running during a switch.
+    system.activationScripts = lib.mkIf removesUsers {
+      blixard-save-users.text = ''
+        blixardUsers=$([ ! -e /etc/passwd ] || ${pkgs.gnused}/bin/sed -En \
+          's/^([^:]+):[^:]*:([0-9]+):[0-9]+:blixard-service:.*/u \1 \2 blixard-service/p' /etc/passwd)
+      '';
+      users.deps = [ "blixard-save-users" ];
+      blixard-restore-users.deps = [ "users" ];
+      blixard-restore-users.text = ''
+        [ -z "$blixardUsers" ] || printf '%s\n' "$blixardUsers" | ${config.systemd.package}/bin/systemd-sysusers -
+      '';
+    };
 
     # The units of the package have its paths. NixOS ignores their [Install]. The package's generator
     # restores the gates at boot, because /etc/systemd/system is read-only.
@@ -152,5 +178,13 @@ in
       stopIfChanged = false;
     };
     systemd.services.blixard-agentd.stopIfChanged = false;
+    # Each new package changes their ExecStart=, and a switch would stop them. That would demote a DRBD
+    # Primary, take a Secondary down, or break off a copy, a download, a command or a migration.
+    systemd.services."blixard-drbd@" = drbd;
+    systemd.services."blixard-drbd-monitor@" = drbd;
+    systemd.services."blixard-data@".restartIfChanged = false;
+    systemd.services."blixard-exec@".restartIfChanged = false;
+    systemd.services."blixard-logs@".restartIfChanged = false;
+    systemd.services."blixard-programs@".restartIfChanged = false;
   };
 }

@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -70,6 +71,46 @@ class Host(unittest.TestCase):
         for option, value in both.items():
             self.assertEqual(self.host(ranges, **{option: value}), [])
         self.assertIn("FIRST-LAST", self.refused(settings={"migration-ports": "many"}))
+
+    def test_auto_ports_are_opened_only_on_request(self):
+        source = (NIX.parent / "lib/workload/host/run/agent.h").read_text()
+        first, count = (int(re.search(rf"BLX__ASSIGN_{name} (\d+)", source)[1]) for name in ("FIRST", "COUNT"))
+        self.assertEqual(self.host("networking/firewall/allowedTCPPortRanges", openAutoPorts=True),
+                         [{"from": first, "to": first + count - 1}])
+
+    def test_a_switch_stops_no_instance_of_a_template(self):
+        templates = [path.stem for path in (NIX.parent / "data").glob("blixard-*@.service")]
+        self.assertIn("blixard-drbd@", templates)
+        for name in templates:
+            self.assertIs(self.host(f"systemd/services/{name}/restartIfChanged", microvms={"enable": True}), False, name)
+
+    def activation(self, **given):
+        given.setdefault("services", {})["blixard"] = {"enable": True, "package": "/blixard"}
+        return evaluate("module.nix", {"systemd": {"package": "/systemd"}, **given}, "defined/system/activationScripts")[0]
+
+    def test_a_switch_keeps_the_users_that_the_host_has_made(self):
+        scripts = self.activation(users={"mutableUsers": False})
+        self.assertIn("blixard-save-users", scripts["users"]["deps"])
+        self.assertIn("users", scripts["blixard-restore-users"]["deps"])
+        with tempfile.TemporaryDirectory() as root:
+            (etc := pathlib.Path(root, "etc")).mkdir()
+            save = scripts["blixard-save-users"]["text"].replace("/etc/", f"{etc}/").replace("/store/gnused/bin/", "")
+            restore = scripts["blixard-restore-users"]["text"].replace("/systemd/bin/systemd-sysusers",
+                                                                       f"systemd-sysusers --root {root}")
+            switch = f"{save}\nrm -f {etc}/*\n{restore}"
+            subprocess.run(["bash", "-euc", switch], check=True)  # the first boot has no users yet
+            subprocess.run(["systemd-sysusers", "--root", root, "--inline", "u blx-a 1900000001 blixard-service",
+                            "u shop 1900000002 blixard-service"], check=True)
+            before = [(etc / name).read_text() for name in ("passwd", "group")]
+            subprocess.run(["systemd-sysusers", "--root", root, "--inline", "u other 900 another"], check=True)
+
+            subprocess.run(["bash", "-euc", switch], check=True)
+
+            self.assertEqual([(etc / name).read_text() for name in ("passwd", "group")], before)
+
+    def test_other_managers_of_users_get_no_script(self):
+        self.assertIsNone(self.activation(users={"mutableUsers": True}))
+        self.assertIsNone(self.activation(users={"mutableUsers": False}, services={"userborn": {"enable": True}}))
 
     def test_the_member_waits_for_its_own_data_directory(self):
         self.assertEqual(self.host("systemd/services/blixard/unitConfig/ConditionPathExists",

@@ -21,6 +21,7 @@ let
   pkgs = {
     writeShellScript = name: _: "/store/${name}";
     coreutils = "/store/coreutils";
+    gnused = "/store/gnused";
     stdenv.hostPlatform.isAarch64 = false;
   };
 
