@@ -279,6 +279,7 @@ static bool choose_in_use(struct turn *turn)
 
 	if (sim_targets_tempt(turn->vm) && turn->record.host_node[0] != '\0' &&
 		below(turn, 3) == 0) {
+		turn->vm->running->is_cold = below(turn, 2) == 0;
 		return sim_call_on(turn->call, SIM_HOST_DRAIN, turn->record.host_node);
 	}
 	if (sim_chance(turn->rng, turn->op->operators->zeal)) {
