@@ -84,7 +84,17 @@ static bool is_excused(const struct blx__scene_node *node)
 	       node->lease_ms == 0;
 }
 
-/* After a counted or excused lapse, BLX__WAIT_RETURN lasts until the host's next renewal, and
+/* The renewal that has told of a counted lapse has also got the next lease. */
+static bool is_back(const struct blx__scene_node *node, const struct blx__lease_history *history,
+	const struct blx__leader_wait *absence)
+{
+	return history->renewed_ns > absence->since_ns ||
+	       (node->facts.probation != BLX__PROBATION_NONE && history->fault == NULL &&
+		       history->lapsed_ns != 0 &&
+		       absence->since_ns - history->lapsed_ns < lease_ns_of(node));
+}
+
+/* After a counted or excused lapse, BLX__WAIT_RETURN lasts until the host has a lease again, and
  * BLX__WAIT_STABLE from then on. Returns the latter. NULL: it has not begun, or is not needed. */
 static const struct blx__leader_wait *follow_waits(struct blx__waits *waits,
 	const struct blx__scene_node *node, const struct blx__lease_history *history)
@@ -107,7 +117,7 @@ static const struct blx__leader_wait *follow_waits(struct blx__waits *waits,
 		(void)blx__waits_elapsed(waits, BLX__WAIT_RETURN, node->name, lapses);
 	}
 	absence = blx__waits_find(waits, BLX__WAIT_RETURN, node->name);
-	if (absence != NULL && !is_excused(node) && history->renewed_ns > absence->since_ns) {
+	if (absence != NULL && !is_excused(node) && is_back(node, history, absence)) {
 		blx__waits_end(waits, BLX__WAIT_RETURN, node->name);
 		(void)blx__waits_elapsed(waits, BLX__WAIT_STABLE, node->name, lapses);
 		stable = blx__waits_find(waits, BLX__WAIT_STABLE, node->name);
