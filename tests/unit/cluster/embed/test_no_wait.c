@@ -80,7 +80,7 @@ Test(no_wait, a_member_waits_for_its_directory_and_says_so)
 	blx_node_state state = BLX_NODE_STATE_INIT;
 	char given[sizeof dir];
 
-	opts.data_dir = strcpy(given, dir);
+	opts.data_dir = memcpy(given, dir, sizeof dir);
 	start();
 	memset(given, 0, sizeof given); /* the options were borrowed only until return */
 	while (blx_node_ready_wait(node, 50, &error) == BLX_ETIMEOUT &&
