@@ -42,15 +42,18 @@ if releases_has_all_verbs
 endif
 releases_parts = {'examples': [], 'python': link_blixard_client, 'loops': []}
 if with_sim
-  releases_parts += {'simulator': lib_blixard_sim, 'languages': [lib_blixard_sim, link_blixard_client]}
+  releases_parts += {'simulator': lib_blixard_sim, 'languages': [lib_blixard_sim, link_blixard_client, node_addon]}
 endif
 if dep_systemd.found()
   releases_parts += {'tinyblix': []}
 endif
 # The last release has the tests' plain names.
 releases_suffixes = {'eff856f0': '', '936b94f2': '-936b94f2', 'c63cb984': '-c63cb984', '3565d22b': '-3565d22b'}
+releases_later_parts = {'python_cluster': [],
+  'modules': [link_module['placement'], link_module['store'], link_module['migration']]}
 foreach release, suffix : releases_suffixes
-  foreach part, more : releases_are_shared ? releases_parts : {}
+  parts = releases_parts + (release in ['3565d22b', 'c63cb984'] ? {} : releases_later_parts)
+  foreach part, more : releases_are_shared ? parts : {}
     test('releases-programs-' + part + suffix, python3,
       args: [files('programs.py'), part, release, releases_library_dir, cc.cmd_array()], env: releases_env,
       depends: [blixard_exe, link_blixard, link_blixard_ops, more],

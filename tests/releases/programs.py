@@ -65,6 +65,26 @@ def python():
     run(sys.executable, "tests/bindings/test_python.py", build_wheel(), LIBRARIES / "libblixard.so.0")
 
 
+def python_cluster():
+    wheel, library = build_wheel(), LIBRARIES / "libblixard.so.0"
+    run(sys.executable, "tests/bindings/test_python_cluster.py", wheel, library)
+    if Path("tests/bindings/test_python_owners.py").exists():
+        run("tests/bindings/with_member.sh", os.environ["BLIXARD"], library, sys.executable,
+            "tests/bindings/test_python_owners.py", wheel)
+
+
+def modules():
+    """The daemons that link single modules pass the tests that their present forms pass."""
+    lower = [f"-L{LIBRARIES}", "-lblixard-core"]
+    member = [*lower, "-lblixard-os", "-lblixard-store"]
+    for name, module, others in (("bin_packer", "placement", lower), ("config_store", "store", member),
+                                 ("tenants", "migration", [*member, "-lblixard-placement"])):
+        program = build(name, f"examples/{name}.c", *others, library=f"blixard-{module}")
+        run(HERE.parent / f"live/examples/{name}.sh", program)
+    if Path("examples/seatd.c").exists():
+        run(HERE.parent / "loops/seatd.py", build("seatd", "examples/seatd.c"))
+
+
 def loops():
     run_loop("poll")
     run_loop("epoll")
@@ -101,6 +121,8 @@ def languages():
     run(tests / "rust.sh", top / "rust-layout", top / "rust-api", top / "rust-daemon")
     run(*member, tools["luajit"], tests / "handles.lua", *lua_dirs)
     run(*member, *node, tests / "handles.js")
+    if (top / "go-tests").exists():
+        run(*member, top / "go-tests")
     assert "hello from Go" in run(*member, "sh", "-c", './go-example "$BLIXARD_ADDRESS"')
     # That release's binding for Node returns half of all lease ids with a sign, with any library.
     script = tests / "interpreter.js"
@@ -114,7 +136,8 @@ def languages():
         "--", "node", *node, tests / "interpreter.js")
 
 
-PARTS = {part.__name__: part for part in (examples, python, loops, simulator, tinyblix, languages)}
+PARTS = {part.__name__: part for part in (examples, python, python_cluster, modules, loops, simulator, tinyblix,
+                                          languages)}
 
 if PART == "examples":  # they have fixed ports
     enter_own_network()
