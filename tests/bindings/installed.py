@@ -59,7 +59,7 @@ def make_repository():
         (repository / name).parent.mkdir(parents=True, exist_ok=True)
         if (ROOT / name).is_dir():
             shutil.copytree(ROOT / name, repository / name, symlinks=True, ignore=shutil.ignore_patterns(
-                "node_modules", "target", "__pycache__", "api.json", "Cargo.lock"))
+                "node_modules", "target", "__pycache__", "api.json", "Cargo.lock", "blixard_api.lua", "*.rock"))
         else:
             shutil.copy(ROOT / name, repository / name)
     (work / "gitconfig").write_text(f"""
@@ -103,8 +103,8 @@ def python():
     [system] = need("python3")
     package = repository / "bindings/python"
     run(system, "-m", "build", "--no-isolation", "--outdir", work / "dist", package)  # the wheel from the sdist
-    sources = {"wheel": [next(work.glob("dist/*.whl"))], "git": [f"git+{url}#subdirectory=bindings/python"],
-               "editable": ["-e", package]}
+    sources = {"wheel": [next(work.glob("dist/*.whl"))], "sdist": [next(work.glob("dist/*.tar.gz"))],
+               "git": [f"git+{url}#subdirectory=bindings/python"], "editable": ["-e", package]}
     for name, source in sources.items():
         port = run(system, ROOT / "tests/support/port.py").strip()
         code = [block for block in blocks("python") if has_sim() or "blixard.testing" not in block]
@@ -145,6 +145,20 @@ def node():
             "--module", "node16", *types, "types.ts", cwd=app)
 
 
+def rust_from_packages(cargo, manifest):
+    crates = repository / "bindings/rust"
+    run("sh", "-ec", blocks("sh")[0], cwd=crates, CARGO_NET_OFFLINE="true", CARGO_TARGET_DIR=str(work / "target"),
+        PATH=f"{Path(cargo).parent}:{os.environ['PATH']}")
+    patches = "[patch.crates-io]\n"
+    for crate in work.glob("target/package/*.crate"):
+        run("tar", "-xf", crate)
+        name, version = crate.stem.rsplit("-", 1)
+        patches += f'{name} = {{ path = "{work / crate.stem}" }}\n'
+    manifest = manifest.replace(f'git = "{url}"', f'version = "{version}"') + patches
+    app = project("packaged", {"Cargo.toml": manifest, "src/main.rs": blocks("rust")[0]})
+    assert "/app/port" in run(cargo, "run", "--quiet", "--offline", cwd=app)
+
+
 def rust():
     cargo, rustc = need("cargo", "rustc")
     os.environ.update(CARGO_HOME=str(work / "cargo"), RUSTC=rustc, CARGO_PROFILE_DEV_DEBUG="false")
@@ -158,6 +172,8 @@ def rust():
         project("git", {"Cargo.toml": manifest + blocks("toml")[1].replace("URL", url),
                         "tests/readme.rs": blocks("rust")[2]})
         assert "1 passed" in run(cargo, "test", "--quiet", "--test", "readme", cwd=app)
+
+    rust_from_packages(cargo, manifest)
 
     app = project("vendored", {"Cargo.toml": manifest.replace(" }", ", default-features = false }"),
                                "src/main.rs": blocks("rust")[0]})
@@ -182,6 +198,18 @@ def go_after_publishing(go, files):
         assert "/app/port is 8080" in run(go, "run", ".", cwd=app, GOPRIVATE="git.invalid")
 
 
+def go_from_a_proxy(go, files):
+    """The cache of the first download has the module's zip, in the layout of a proxy."""
+    [package] = work.glob("path/pkg/mod/cache/download/git.invalid/**/*.zip")
+    app = project("proxied", files)
+    env = {"GOPROXY": (work / "path/pkg/mod/cache/download").as_uri(), "GOPATH": str(work / "other-path"),
+           "GONOSUMDB": "git.invalid", "GOVCS": "*:off"}
+    run(go, "mod", "edit", "-require=blixard@v0.0.0",
+        f"-replace=blixard=git.invalid/libblixard.git/bindings/go@{package.stem}", cwd=app)
+    run(go, "mod", "tidy", cwd=app, **env)
+    assert "/app/port is 8080" in run(go, "run", ".", cwd=app, **env)
+
+
 def go():
     [go] = need("go")
     os.environ.update(GOCACHE=str(work / "cache"), GOPATH=str(work / "path"), GOFLAGS="-modcacherw -buildvcs=false",
@@ -190,6 +218,7 @@ def go():
     app = project("git", files)
     run("sh", "-ec", blocks("sh")[0].replace("HOST", "git.invalid").replace("BRANCH", "main"), cwd=app)
     assert "/app/port is 8080" in run(go, "run", ".", cwd=app, GOPRIVATE="git.invalid")
+    go_from_a_proxy(go, files)
 
     app = project("vendored", files)
     run(go, "mod", "edit", "-require=blixard@v0.0.0", f"-replace=blixard={repository}/bindings/go", cwd=app)
@@ -201,14 +230,21 @@ def go():
 
 
 def lua():
-    [luajit] = need("luajit")
+    luajit, _ = need("luajit", "luarocks")
     run("git", "clone", "-q", url, "git")
     run("git", "archive", "--prefix=archive/", "-o", work / "archive.tar", "main", cwd=repository)
     run("tar", "-xf", "archive.tar")
     for name in "git", "archive":
         app = project(f"{name}-app", {"readme.lua": blocks("lua")[0]})
-        run("sh", "-ec", blocks("sh")[0].replace("DIR", str(app)), cwd=name)
+        run("sh", "-ec", blocks("sh")[1].replace("DIR", str(app)), cwd=name)
         assert run(luajit, "readme.lua", cwd=app) == "8080\n"
+
+    app = project("rock", {"readme.lua": blocks("lua")[0]})
+    run("sh", "-ec", blocks("sh")[0].replace("DIR", str(work / "made")), cwd="git", HOME=str(work))
+    run("luarocks", "--lua-version", "5.1", "--tree", work / "rocks", "install",
+        *work.glob("git/bindings/lua/*.rock"), HOME=str(work))
+    shutil.rmtree("git")
+    assert run(luajit, "readme.lua", cwd=app, LUA_PATH=f"{work}/rocks/share/lua/5.1/?.lua") == "8080\n"
 
 
 with tempfile.TemporaryDirectory(prefix="blixard-installed.") as directory:
