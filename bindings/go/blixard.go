@@ -38,6 +38,7 @@ type OpenOptions struct {
 	Root             string        // the client sees only what is below this path
 	Zone             string        // the client prefers members of this zone
 	ConnectTimeout   time.Duration // 0: 5 s
+	NoWait           bool          // return at once; each call waits for a member until its timeout
 }
 
 // Open connects to a member of this host: "unix:PATH".
@@ -50,6 +51,9 @@ func OpenWith(address string, options OpenOptions) (Client, error) {
 	if err := withTexts(OutcomeNone, texts, func(t []*C.char) error {
 		opts := C.blx_client_opts{size: C.sizeof_blx_client_opts, credentials: t[1], other_credentials: t[2],
 			root: t[3], zone: t[4], connect_timeout_ms: ms(options.ConnectTimeout)}
+		if options.NoWait {
+			opts.flags = C.BLX_CLIENT_NO_WAIT
+		}
 		return call(func(e *C.blx_error) C.int { return C.blx_client_open(t[0], &opts, &client, e) })
 	}); err != nil {
 		return Client{}, err

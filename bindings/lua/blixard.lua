@@ -156,6 +156,7 @@ function blixard.open(address, options)
 	local credentials, root = options and options.credentials, options and options.root
 	local opts = struct("blx_client_opts")
 	opts.credentials, opts.root = credentials and text(credentials), root and text(root)
+	opts.flags = options and options.no_wait and api.BLX_CLIENT_NO_WAIT or 0
 	-- One finalizer ends the watches and locks too, because they must end first. The options
 	-- stay referenced, so that the collector cannot free their texts during the call.
 	local client = setmetatable(

@@ -27,6 +27,8 @@ export interface OpenOptions extends CallOptions {
   root?: string | null;
   /** The client prefers members of this zone. */
   zone?: string | null;
+  /** Open at once, also if no member listens. Each call waits for one until its timeout. */
+  noWait?: boolean;
 }
 
 export interface ReadOptions extends CallOptions {

@@ -17,7 +17,7 @@ const READ = ['timeoutMs', 'local'];
 const PUT = ['timeoutMs', 'lease', 'ttlMs'];
 const LOCK = ['timeoutMs', 'ttlMs', 'holder', 'fair', 'signal'];
 const TRIGGER = ['existing', 'ttlMs', 'waitMs', 'idleMs', 'holder', 'signal'];
-const OPEN = ['timeoutMs', 'credentials', 'otherCredentials', 'root', 'zone'];
+const OPEN = ['timeoutMs', 'credentials', 'otherCredentials', 'root', 'zone', 'noWait'];
 
 /** Records guards and operations. Each step gives its arguments when a commit needs them. */
 class Txn {
@@ -185,10 +185,11 @@ class Client extends Handle {
 }
 
 async function open(address, options) {
-  const {timeoutMs, credentials, otherCredentials, root, zone} = known('open', options, OPEN);
+  const {timeoutMs, credentials, otherCredentials, root, zone, noWait} = known('open', options, OPEN);
   const args = {
     address: optionalText(address), timeoutMs: milliseconds(timeoutMs), credentials: optionalText(credentials),
     otherCredentials: optionalText(otherCredentials), root: optionalText(root), zone: optionalText(zone),
+    noWait: Boolean(noWait),
   };
   return new Client(await lanes.open.run(() => call('open', args)));
 }

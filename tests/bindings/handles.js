@@ -114,13 +114,20 @@ async function closeMayComeAtAnyTurnOfTheCalls() {
   }
 }
 
+async function aClientOpensWhileNoMemberListens() {
+  const early = await blixard.open(`${process.env.BLIXARD_ADDRESS}.none`, {noWait: true});
+
+  await assert.rejects(early.get('/node/none', {timeoutMs: 500}), {code: 'BLX_ECONNECT'});
+  await early.close();
+}
+
 // A promise that never settles would end node with the status 0.
 process.exitCode = 1;
 (async () => {
   for (const test of [pathsAreNeitherCutNorChanged, watchesOutnumberTheWorkerThreads,
     callsBeyondTheLimitOfAClientQueue, closeEndsWhatDependsOnTheClient, aListenerMayCloseWhatIsBeingClosed,
     aListenerMayCloseTheClientOfALostLock, closeMayComeAtAnyTurnOfTheCalls, theIdsOfLeasesHaveNoSign,
-    aRevisionThatIsNoNumberIsRefused]) {
+    aRevisionThatIsNoNumberIsRefused, aClientOpensWhileNoMemberListens]) {
     const client = await blixard.open(process.env.BLIXARD_ADDRESS);
     await test(client);
     await client.close();

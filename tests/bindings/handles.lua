@@ -10,6 +10,12 @@ assert(client:put("/lua/a", "one"))
 assert(not pcall(client.delete_tree, client, "/lua\0b"))
 assert(client:get("/lua/a").data == "one")
 
+-- A client opens while no member listens, and its calls give the reason.
+local early = assert(blixard.open(address .. ".none", { no_wait = true }))
+early.timeout_ms = 500
+assert(select(2, early:get("/lua/a")).code == "BLX_ECONNECT")
+early:close()
+
 -- The collector closes a client, and its watches and locks first.
 local function abandon()
 	local other = assert(blixard.open(address, { root = "/lua" }))

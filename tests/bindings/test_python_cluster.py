@@ -260,6 +260,35 @@ class Definitions(unittest.TestCase):
         client.secrets.remove("app/db")
         self.assertEqual(client.secrets.list(), {})
 
+    def test_a_transaction_changes_all_of_its_secrets_or_none(self):
+        async def commit_in_a_loop(txn):
+            async with aio.connect(ADDRESS) as own:
+                await own.commit(txn)
+
+        def pair():
+            return Txn().put_secret("tls/cert", "c").put_secret("tls/key", b"\0").put("/tls/serial", "1")
+
+        blixard.create_secret_key(f"{work}/key")
+        client.secrets.use_key(f"{work}/key")
+        txn = pair()
+        client.commit(txn)
+        for name in "tls/cert", "tls/key":
+            self.addCleanup(client.secrets.remove, name)
+        asyncio.run(commit_in_a_loop(txn))
+        self.assertRaises(blixard.Conflict, client.commit, pair().if_absent("/tls/serial"))
+        with self.assertRaises(blixard.Invalid) as refused:
+            client.commit(pair().put_secret("", "x"))
+
+        self.assertEqual(refused.exception.outcome, blixard.Outcome.NOT_APPLIED)
+        self.assertEqual({name: secret.version for name, secret in client.secrets.list().items()},
+                         {"tls/cert": 2, "tls/key": 2})
+
+    def test_a_client_opens_before_its_member_listens(self):
+        with blixard.connect(f"unix:{work}/later", wait=False) as early:
+            self.assertRaisesRegex(blixard.Error, "later", early.status, timeout=0.5)
+            os.symlink(ADDRESS.removeprefix("unix:"), f"{work}/later")
+            early.put("/early", "1")
+
     def test_bad_values_name_their_cause(self):
         for fields, kind, cause in (
                 ({"cpu": "lots"}, ValueError, 'cpu "lots"'), ({"memory": -1}, ValueError, 'memory "-1"'),

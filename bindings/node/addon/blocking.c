@@ -186,7 +186,8 @@ static napi_value open_client(struct js *js)
 			.credentials = js_get_string(js, "credentials"),
 			.other_credentials = js_get_string(js, "otherCredentials"),
 			.root = js_get_string(js, "root"),
-			.zone = js_get_string(js, "zone")}};
+			.zone = js_get_string(js, "zone"),
+			.flags = js_get_flag(js, "noWait") ? BLX_CLIENT_NO_WAIT : 0}};
 
 	task_start(task_begin(js, run_open, &given));
 	return NULL;

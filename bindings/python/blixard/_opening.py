@@ -14,10 +14,11 @@ from .results import Event, event_of
 
 
 def client(address: str | None, root: str | None, credentials: File | None, zone: str | None,
-           timeout: Duration | None, other_credentials: File | None) -> Handle:
+           timeout: Duration | None, other_credentials: File | None, wait: bool) -> Handle:
     opts = ffi.blx_client_opts(root=optional(root), credentials=optional(credentials),
                                zone=optional(zone), connect_timeout_ms=ms(timeout),
-                               other_credentials=optional(other_credentials))
+                               other_credentials=optional(other_credentials),
+                               flags=0 if wait else ffi.BLX_CLIENT_NO_WAIT)
     pointer = ctypes.c_void_p()
     check_time(None)
     _log.attach()

@@ -4,7 +4,7 @@ import contextlib
 import ctypes
 import inspect
 import json
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from typing import Any, Generic, TypeVar
@@ -211,12 +211,18 @@ def commit(txn: Txn, *, timeout: Duration | None = None) -> Request[TxnResult]:
     operations for that case."""
     opts = ffi.blx_write_opts(timeout_ms=ms(timeout))
 
-    def arguments() -> Any:
-        with txn._built() as built:
+    @contextlib.contextmanager
+    def arguments(client: int | None) -> Iterator[tuple[object, ...]]:
+        with txn._built(client, opts.timeout_ms) as built:
             yield built, opts
 
-    return _both("blx_txn_commit", contextlib.contextmanager(arguments)(), _pending.ON_TXN,
-                 _taking(results.txn_result_of, lib.blx_txn_result_free), WRITE)
+    def request(client: int | None) -> Request[TxnResult]:
+        return _both("blx_txn_commit", arguments(client), _pending.ON_TXN,
+                     _taking(results.txn_result_of, lib.blx_txn_result_free), WRITE)
+
+    if txn._reads:  # so it has no asynchronous form
+        return Request(lambda client: request(client).run(client), refused=WRITE)
+    return request(None)
 
 
 # ---- leases by id ----

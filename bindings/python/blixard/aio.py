@@ -415,11 +415,12 @@ class Client:
 
 def connect(address: str | None, *, root: str | None = None, credentials: File | None = None,
             other_credentials: File | None = None, zone: str | None = None,
-            timeout: Duration | None = None) -> Opening[Client]:
+            timeout: Duration | None = None, wait: bool = True) -> Opening[Client]:
     """As blixard.connect()."""
     async def begin() -> Client:
         opening = asyncio.get_running_loop().run_in_executor(
-            None, _opening.client, address, root, credentials, zone, timeout, other_credentials)
+            None, _opening.client, address, root, credentials, zone, timeout, other_credentials,
+            wait)
         return Client(await _owned(opening, lambda handle: handle))
 
     return Opening(begin)

@@ -301,9 +301,11 @@ class Client:
 
 def connect(address: str | None, *, root: str | None = None, credentials: File | None = None,
             other_credentials: File | None = None, zone: str | None = None,
-            timeout: Duration | None = None) -> Client:
+            timeout: Duration | None = None, wait: bool = True) -> Client:
     """Connects to a member: "unix:PATH", or "tls://HOST:PORT" with credentials. Several addresses
     have commas between them; None: those in the credentials. With a root, the client sees only what
     is below that path. With other_credentials, those for a paired cluster, and no address, the
-    client uses the primary of the two."""
-    return Client(_opening.client(address, root, credentials, zone, timeout, other_credentials))
+    client uses the primary of the two. With wait=False it returns at once, also if no member
+    listens; each call then waits for one until its own timeout."""
+    return Client(
+        _opening.client(address, root, credentials, zone, timeout, other_credentials, wait))

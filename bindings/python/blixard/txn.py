@@ -8,7 +8,7 @@ from typing import Any
 
 from . import ffi
 from ._convert import Data, data, text, unsigned
-from .errors import Outcome, error_of
+from .errors import Error, Outcome, checked, error_of
 from .ffi import lib
 from .held import HeldLock
 from .workloads import Workload
@@ -23,10 +23,12 @@ class Txn:
     """
 
     def __init__(self) -> None:
-        self._steps: list[Callable[[ctypes.c_void_p], object]] = []
+        # Each step gets the transaction in C, the client and the timeout in ms.
+        self._steps: list[Callable[[ctypes.c_void_p, int | None, int], object]] = []
+        self._reads = False  # building it blocks, and needs the client
 
     def _add(self, function: Any, *arguments: object) -> "Txn":
-        self._steps.append(lambda txn: function(txn, *arguments))
+        self._steps.append(lambda txn, _client, _timeout_ms: function(txn, *arguments))
         return self
 
     def if_absent(self, path: str) -> "Txn":
@@ -69,6 +71,7 @@ class Txn:
 
     def _group(self, begin: Any, guards: "Txn") -> "Txn":
         self._add(begin)._steps.extend(guards._steps)
+        self._reads |= guards._reads
         return self._add(lib.blx_txn_end)
 
     def put(self, path: str, value: Data, *, lease: int | None = None) -> "Txn":
@@ -76,6 +79,16 @@ class Txn:
         if lease is None:
             return self._add(lib.blx_txn_put, text(path), *data(value))
         return self._add(lib.blx_txn_put_leased, text(path), *data(value), unsigned(lease))
+
+    def put_secret(self, name: str, value: Data) -> "Txn":
+        """Like client.secrets.put(), so that several secrets and values change together. Each
+        commit reads and encrypts anew. If the secret or the cluster's key changes meanwhile, a
+        guard does not hold: commit again."""
+        arguments = text(name), *data(value)
+        self._steps.append(lambda txn, client, timeout_ms: checked(
+            lib.blx_txn_put_secret, txn, client, *arguments, timeout_ms, None))
+        self._reads = True
+        return self
 
     def delete(self, path: str, *, tree: bool = False) -> "Txn":
         return self._add(lib.blx_txn_delete_tree if tree else lib.blx_txn_delete, text(path))
@@ -87,8 +100,16 @@ class Txn:
         """The operations after this are applied if a guard does not hold."""
         return self._add(lib.blx_txn_else)
 
+    def _fill(self, txn: ctypes.c_void_p, client: int | None, timeout_ms: int) -> None:
+        try:
+            for step in self._steps:
+                step(txn, client, timeout_ms)
+        except Error as error:
+            error.outcome = Outcome.NOT_APPLIED
+            raise
+
     @contextlib.contextmanager
-    def _built(self) -> Iterator[ctypes.c_void_p]:
+    def _built(self, client: int | None = None, timeout_ms: int = 0) -> Iterator[ctypes.c_void_p]:
         """The library remembers the first step that fails, and the commit reports it."""
         txn = ctypes.c_void_p()
         if lib.blx_txn_create(txn) < 0:
@@ -96,8 +117,7 @@ class Txn:
             error.outcome = Outcome.NOT_APPLIED
             raise error
         try:
-            for step in self._steps:
-                step(txn)
+            self._fill(txn, client, timeout_ms)
             yield txn
         finally:
             lib.blx_txn_free(txn)

@@ -42,6 +42,17 @@ func TestCredentialsOpenAClientOverTLS(t *testing.T) {
 	expect(t, blixard.ErrInvalid, errorOf(blixard.OpenWith("", blixard.OpenOptions{Credentials: file, Root: "/a\x00"})))
 }
 
+func TestAClientOpensBeforeItsMemberListens(t *testing.T) {
+	path := t.TempDir() + "/socket"
+	client := must(blixard.OpenWith("unix:"+path, blixard.OpenOptions{NoWait: true}))
+	defer client.Close()
+
+	if err := os.Symlink(strings.TrimPrefix(os.Getenv("BLIXARD_ADDRESS"), "unix:"), path); err != nil {
+		t.Fatal(err)
+	}
+	must(client.Put("/early", nil))
+}
+
 func TestAnErrorMatchesOnlyItsSentinel(t *testing.T) {
 	client := open(t)
 	must(client.Put("/is/a", nil))

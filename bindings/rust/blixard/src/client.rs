@@ -66,6 +66,16 @@ impl Client {
 
     /// Also takes `tls://HOST:PORT`, or `None` for all members that the credentials name.
     pub fn open_with(address: Option<&str>, options: &ClientOptions) -> Result<Client> {
+        Client::open_flagged(address, options, 0)
+    }
+
+    /// Like [`Client::open_with`], but returns at once, also if no member listens. Each call waits
+    /// for one until its timeout.
+    pub fn open_no_wait(address: Option<&str>, options: &ClientOptions) -> Result<Client> {
+        Client::open_flagged(address, options, sys::BLX_CLIENT_NO_WAIT)
+    }
+
+    fn open_flagged(address: Option<&str>, options: &ClientOptions, flags: u32) -> Result<Client> {
         let (address, credentials) =
             (Text::optional(address)?, Text::optional(options.credentials)?);
         let (root, zone) = (Text::optional(options.root)?, Text::optional(options.zone)?);
@@ -74,6 +84,7 @@ impl Client {
             credentials: credentials.ptr(),
             root: root.ptr(),
             zone: zone.ptr(),
+            flags,
             ..Default::default()
         };
         // SAFETY: the texts outlive the call.

@@ -31,6 +31,14 @@ fn member(test: &str) -> Result<(Dir, Node, Client)> {
 }
 
 #[test]
+fn a_client_opens_while_no_member_listens() -> Result<()> {
+    let client = Client::open_no_wait(Some("unix:/nonexistent/socket"), &Default::default())?;
+    let error = client.with_timeout(Duration::from_millis(500)).put("/a", "1").unwrap_err();
+    assert_eq!((error.code, error.outcome), (Code::ECONNECT, Outcome::NotApplied));
+    Ok(())
+}
+
+#[test]
 fn types_cross_threads_as_the_headers_allow() {
     fn shared<T: Send + Sync>() {}
     fn sent<T: Send>() {}
