@@ -3,6 +3,7 @@
 
 #include "cluster/group/group.h"
 #include "cluster/group/io/io_fetchers.h"
+#include "cluster/group/member_rows.h"
 #include "cluster/snapshot/dir.h"
 #include "cluster/snapshot/memory_file.h"
 #include "cluster/snapshot/pieces.h"
@@ -29,6 +30,7 @@ struct image_work {
 	struct blx__images *images;
 	struct blx__request *request;    /* borrowed; NULL: ended */
 	struct blx__save_source *source; /* owned, with its images; what to write, or NULL */
+	struct blx__members *members;    /* owned; for that file, so that a restore can find them */
 	struct blx__piece piece;         /* data owned; the piece to read */
 	char *path;                      /* owned */
 	uint64_t token;
@@ -84,6 +86,7 @@ static void work_free(struct image_work *work)
 		blx__memory_file_destroy(work->memory);
 	}
 	blx__free(work->piece.data);
+	blx__free(work->members);
 	blx__free(work->path);
 	blx__free(work);
 }
@@ -91,16 +94,23 @@ static void work_free(struct image_work *work)
 static int work_write(struct image_work *work)
 {
 	const struct blx__save_source *source = work->source;
+	BLX__CLEANUP_FREE struct blx__snapshot_member *rows =
+		blx__member_rows_create(work->members);
 	struct blx__image *joined = NULL;
 	struct blx__snapshot_write_opts opts = {
 		.ctl = {.files = blx__group_env(work->images->group)->files,
 			.cancel = &work->images->cancel},
 		.path = work->path,
+		.members = rows,
+		.members_count = work->members->count,
 		.product = "libblixard " BLX_VERSION_STRING,
 		.consistency = source->consistency,
 	};
-	int rv = source->join != NULL ? source->join(source->images, &joined, &work->error) : 0;
+	int rv = rows != NULL ? 0 : blx__error_set(&work->error, BLX_ENOMEM, "out of memory");
 
+	if (rv == 0 && source->join != NULL) {
+		rv = source->join(source->images, &joined, &work->error);
+	}
 	if (rv == 0) {
 		opts.image = joined != NULL ? joined : source->images[0];
 		rv = blx__snapshot_write(&opts, &work->info, &work->error);
@@ -310,9 +320,10 @@ void blx__images_save(struct blx__images *images, struct blx__request *request,
 	work = work_create(images, request, save_path(group, images->saves[i].token));
 	if (work != NULL) {
 		work->source = source_copy(source);
+		work->members = blx__memdup(blx__group_members(group), sizeof *work->members);
 		work->token = images->saves[i].token;
 	}
-	if (work == NULL || work->source == NULL) {
+	if (work == NULL || work->source == NULL || work->members == NULL) {
 		images->saves[i].token = 0;
 		if (work != NULL) {
 			work_free(work);

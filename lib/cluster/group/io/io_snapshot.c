@@ -14,6 +14,7 @@
 #include "cluster/raft/conf.h"
 #include "cluster/group/impl.h"
 #include "cluster/group/io/io_impl.h"
+#include "cluster/group/member_rows.h"
 #include "cluster/snapshot/dir.h"
 #include "cluster/snapshot/snapshot.h"
 
@@ -252,33 +253,15 @@ static void on_written(struct blx__work *work)
 	put_record(put);
 }
 
-static const char *role_text(enum blx__member_role role)
-{
-	return role == BLX__VOTER ? "voter" : role == BLX__LEARNER ? "standby" : "spare";
-}
-
 static int members_copy(struct put *put, const struct raft_configuration *conf)
 {
-	unsigned i;
-
 	put->members = blx__malloc(sizeof *put->members);
 	if (put->members == NULL) {
 		return BLX_ENOMEM;
 	}
 	blx__members_of_conf(conf, put->members);
-	put->rows = blx__calloc(put->members->count, sizeof *put->rows);
-	if (put->rows == NULL) {
-		return BLX_ENOMEM;
-	}
-	for (i = 0; i < put->members->count; i++) {
-		const struct blx__member *member = &put->members->list[i];
-
-		put->rows[i] = (struct blx__snapshot_member){.id = member->id,
-			.name = member->name,
-			.address = member->address,
-			.role = role_text(member->role)};
-	}
-	return 0;
+	put->rows = blx__member_rows_create(put->members);
+	return put->rows != NULL ? 0 : BLX_ENOMEM;
 }
 
 static int put_fill(struct put *put, const struct raft_snapshot *snapshot)
