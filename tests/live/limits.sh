@@ -52,17 +52,17 @@ expect 2 "must be a number" on a config set quota.keys many
 expect 2 "a setting is a name" on a config set quota/keys 1
 expect 0 "0" on a config get quota.keys
 expect 4 "not found" on a config get quota.typo
-expect 0 "revision" on b --timeout 10s config set quota.keys 4
-expect 0 "4" on b config get quota.keys --consistent
+expect 0 "revision" on b --timeout 10s config set quota.keys 5
+expect 0 "5" on b config get quota.keys --consistent
 on a --timeout 10s kv put /y 1 >/dev/null
 expect 7 "quota" on a --timeout 10s kv put /z 1
 expect 0 "" on a --timeout 10s kv put /y 2
 expect 0 "" on c --timeout 10s kv rm /y
 expect 0 "" on a --timeout 10s kv put /z 1
 [ "$(on a --timeout 10s kv get --consistent /z)" = 1 ] || fail "the value is not there"
-[ "$(status a quota_keys)" = 4 ] || fail "the status does not tell the quota"
+[ "$(status a quota_keys)" = 5 ] || fail "the status does not tell the quota"
 expect 0 "limit of the number of keys" on a config ls
-[ "$(on a config ls -o json | jq -r '.["quota.keys"].value')" = 4 ] || fail "config ls as JSON"
+[ "$(on a config ls -o json | jq -r '.["quota.keys"].value')" = 5 ] || fail "config ls as JSON"
 expect 0 "revision" on a config unset quota.keys
 expect 0 "" on a kv put /many/more 1
 expect 0 'unknown setting "colour"' on a config set colour blue

@@ -24,11 +24,11 @@ echo "-- SQL"
 expect 0 "node  n" on b sql "$by_node"
 expect 0 "/instances/db" on b sql "SELECT path FROM kv WHERE json_extract(value,'\$.mem') > ?1 + 0 \
 AND path GLOB '/instances/*'" 200
-[ "$(echo 'SELECT count(*) AS n FROM kv' | on a sql - -o json)" = '{"n":6}' ] || fail "from standard input"
+[ "$(echo 'SELECT count(*) AS n FROM kv' | on a sql - -o json)" = '{"n":7}' ] || fail "from standard input"
 expect 2 "no such column" on a sql "SELECT color FROM kv"
 expect 2 "may not be modified" on a sql "DELETE FROM kv"
 expect 2 "only statements that read" on a sql "PRAGMA user_version"
-[ "$(on a sql "SELECT count(*) AS n FROM kv" -o json)" = '{"n":6}' ] || fail "something was changed"
+[ "$(on a sql "SELECT count(*) AS n FROM kv" -o json)" = '{"n":7}' ] || fail "something was changed"
 
 endless="WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT count(*) FROM n"
 ask_endless() { # COUNT TIMEOUT: in the background; their pids are in $many
@@ -61,7 +61,7 @@ for one in "${many[@]}"; do
 done
 took=$(($(date +%s%3N) - began))
 [ "$took" -lt 3000 ] || fail "they took $took ms"
-expect 0 "7" on a sql "SELECT count(*) FROM kv"
+expect 0 "8" on a sql "SELECT count(*) FROM kv"
 
 echo "-- what is exported is read by others"
 on a --timeout 30s snapshot save "$dir/export.db" >/dev/null

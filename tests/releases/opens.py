@@ -19,6 +19,7 @@ BLIXARD = os.environ["BLIXARD"]
 VERSION = "/:config/version"  # members write it after an upgrade
 RECOVERY = ("/:config/recovered", "/:recovery", "/:fork/")  # what a recovery adds
 TIMELINE = "/:timeline/"  # what the leaders of a paired cluster add after an upgrade
+ANCESTRY = "/:ancestry/"  # the secret that comes with cluster version 7
 WAITS = "/:waits/"  # the checkpoints that a leader adds while a wait runs
 # What the leader reports about a service, and a recovery resets.
 REPORTED = ("state", "detail", "reason", "cause", "timestamp", "leader_reason", "leader_detail")
@@ -52,7 +53,7 @@ def compare_items(member, old, is_recovered):
         was, now = old["items"].get(path), items.get(path)
         if was == now or path == VERSION:
             continue
-        if was is None and (path.startswith((TIMELINE, WAITS)) or (is_recovered and path.startswith(RECOVERY))):
+        if was is None and path.startswith((ANCESTRY, TIMELINE, WAITS, *(RECOVERY if is_recovered else ()))):
             continue
         where = f"{member.name}: {path}"
         if path.startswith(TIMELINE) and was:  # each new leader appends its run

@@ -4,6 +4,7 @@
 
 #include "core/base/buf.h"
 #include "core/base/codec.h"
+#include "core/base/crc32c.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
@@ -174,6 +175,19 @@ static int check_losses(const struct recovery *recovery, blx_error *error)
 		(int)(end - first), first);
 }
 
+/* The order in which the members were given must not change the content. */
+static const char *first_address(const struct recovery *recovery)
+{
+	const struct blx__founder *first = &recovery->founders[0];
+
+	for (size_t i = 1; i < recovery->found.count; i++) {
+		if (strcmp(recovery->founders[i].name, first->name) < 0) {
+			first = &recovery->founders[i];
+		}
+	}
+	return first->address;
+}
+
 /*
  * Builds the initial content. All founders must start with the same bytes under the same
  * cluster id. That holds if they use the same source. It also holds if they use the file that
@@ -185,9 +199,14 @@ static int recovery_rebase(struct recovery *recovery, blx_error *error)
 	struct blx__image *old = blx__sources_image(recovery->sources);
 	struct blx__env *env = recovery->found.env;
 	bool is_sole = recovery->found.count == 1;
+	BLX__CLEANUP_FREE char *former =
+		blx__sources_former(recovery->sources, first_address(recovery));
 	struct blx__salvage_start start;
 	int rv;
 
+	if (former == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "recover: out of memory");
+	}
 	if (!is_sole && blx__salvage_is_rebased(old, &recovery->found.salt)) {
 		rv = blx__found_cluster_id(&recovery->found, recovery->cluster_id, error);
 		if (rv != 0) {
@@ -204,7 +223,9 @@ static int recovery_rebase(struct recovery *recovery, blx_error *error)
 				  blx__image_meta(old), blx__wall_ms(env), blx__random_u64(env))
 			: blx__salvage_start_of(old);
 	start.is_restore = blx__sources_are_a_file(recovery->sources);
-	start.salt ^= start.is_restore; /* initial members that differ in this must not agree */
+	start.former = former;
+	/* Initial members that differ in these must not agree. */
+	start.salt ^= (uint64_t)blx__crc32c(0, former, strlen(former)) << 1 | start.is_restore;
 	recovery->found.salt = start.salt;
 	rv = blx__found_cluster_id(&recovery->found, recovery->cluster_id, error);
 	return rv != 0 ? rv
@@ -272,7 +293,7 @@ static void say_plan(const struct recovery *recovery, struct blx__buf *buf)
 			"sessions are not kept;\n  a note of the source is written to %s.\n"
 			"  Every other member of the old cluster must be off, and stay off. If a "
 			"majority of them\n  still runs, both clusters accept writes and run each "
-			"service; recover cannot detect that.\n"
+			"service; the doctor reports it once they meet.\n"
 			"  Exclusive services start after 75 s and 2.5 times their stop timeout, "
 			"when the host leases\n  of an old cluster without a quorum have "
 			"expired.\n"

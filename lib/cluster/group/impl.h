@@ -92,6 +92,7 @@ struct blx__group {
 	unsigned calls;       /* to other members, in flight */
 	bool snapshot_wanted; /* after the next entry, however little was written */
 	bool version_writing; /* a write of the cluster version is in flight; version.h */
+	bool version_was_refused;    /* such a write has failed */
 	uint64_t version_awaited_ns; /* when a write first waited for an initial member; 0: never */
 
 	_Atomic uint64_t heard_ns; /* ANY THREAD: when a leader was last heard; 0: never */

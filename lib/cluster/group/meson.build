@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_group = static_library('blx-group',
   files(
-    'batch.c', 'behind.c', 'clock.c', 'clone_v5.c', 'commit_wait.c', 'compare.c', 'contact.c',
+    'ancestry.c', 'batch.c', 'behind.c', 'clock.c', 'clone_v5.c', 'commit_wait.c', 'compare.c', 'contact.c',
     'checkpoints.c', 'checkpoints_write.c', 'leader_time.c', 'silences.c',
     'distance.c', 'divergence.c', 'emptied.c', 'lost_entries.c', 'member_rows.c',
     'flow.c', 'frames.c', 'fsm.c', 'group.c', 'measures.c', 'own_write.c', 'notices.c', 'poll.c', 'proposals.c',

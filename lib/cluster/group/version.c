@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/group/version.h"
 
+#include "cluster/group/ancestry.h"
 #include "cluster/group/impl.h"
 #include "cluster/group/own_write.h"
 #include "cluster/group/version_limit.h"
@@ -162,10 +163,25 @@ static void on_written(int code, void *data, uint64_t number)
 
 	INVARIANT(group->version_writing);
 	group->version_writing = false;
+	group->version_was_refused = code != 0;
 	if (code == 0) {
 		blx__log(BLX__LOG_INFO, "group", "%s: the cluster is at version %" PRIu64 " now",
 			group->info.identity->name, number);
 	}
+}
+
+/* The first ancestry secret takes no revision of its own, and no backup of its version lacks it. A
+ * quota may refuse the secret, which must not keep the version from rising. BLX_ENOMEM. */
+static int add_ancestry(struct blx__group *group, uint32_t version, struct blx__txn *txn)
+{
+	const struct blx__tree *tree = blx__group_inside(group).tree;
+	uint8_t secret[BLX__SECRET_LEN];
+
+	if (version < BLX__FORMAT_ANCESTRY || group->version_was_refused ||
+		blx__ancestry_secret(tree, secret)) {
+		return 0;
+	}
+	return blx__ancestry_renew(txn, tree, group->info.env);
 }
 
 /* The guard on the revision keeps a leader with an old replica from lowering the version. */
@@ -189,6 +205,7 @@ static void version_write(struct blx__group *group, const struct found *found, u
 	put.value_len = (size_t)snprintf(text, sizeof text, "%" PRIu32, version);
 	blx__txn_init(&txn);
 	group->version_writing = blx__txn_add(&txn, &guard) == 0 && blx__txn_add(&txn, &put) == 0 &&
+				 add_ancestry(group, version, &txn) == 0 &&
 				 blx__own_write(group, &txn, &opts) == 0;
 	blx__txn_finish(&txn);
 }

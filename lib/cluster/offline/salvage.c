@@ -2,6 +2,7 @@
 /* Builds the first state of the new cluster. salvage_read.c reads the old one. */
 #include "cluster/offline/salvage.h"
 
+#include "cluster/group/ancestry.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "store/kv/json.h"
@@ -92,7 +93,8 @@ struct rebase {
 	struct blx__image_builder *builder;
 	struct blx__image_item note;
 	bool note_added;
-	const char *fence; /* its value */
+	const char *fence;  /* its value */
+	const char *former; /* likewise; NULL: none */
 };
 
 static int add_note(struct rebase *rebase)
@@ -103,20 +105,28 @@ static int add_note(struct rebase *rebase)
 	return blx__image_builder_add_item(rebase->builder, &rebase->note);
 }
 
-/* Adds the fence. Exclusive services start only after the leader has removed it. */
-static int add_fence(const struct rebase *rebase)
+static int add_new(const struct rebase *rebase, const char *key, size_t key_len, const char *value)
 {
-	struct blx__image_item fence = rebase->note;
+	struct blx__image_item item = rebase->note;
 
 	PRE(rebase->note_added);
 
-	fence.key = (const uint8_t *)BLX__RECOVER_FENCE_KEY;
-	fence.key_len = BLX__RECOVER_FENCE_LEN;
-	fence.value = (const uint8_t *)rebase->fence;
-	fence.value_len = strlen(rebase->fence);
-	fence.create_revision = fence.mod_revision;
-	fence.version = 1;
-	return blx__image_builder_add_item(rebase->builder, &fence);
+	item.key = (const uint8_t *)key;
+	item.key_len = key_len;
+	item.value = (const uint8_t *)value;
+	item.value_len = strlen(value);
+	item.create_revision = item.mod_revision;
+	item.version = 1;
+	return blx__image_builder_add_item(rebase->builder, &item);
+}
+
+/* Returns whether the item is of a previous recovery, and this one replaces it. */
+static bool is_replaced(const struct blx__item *item)
+{
+	return blx__key_compare(blx__item_key(item), item->key_len,
+		       (const uint8_t *)BLX__RECOVER_FENCE_KEY, BLX__RECOVER_FENCE_LEN) == 0 ||
+	       blx__key_compare(blx__item_key(item), item->key_len,
+		       (const uint8_t *)BLX__FORMER_KEY, BLX__FORMER_KEY_LEN) == 0;
 }
 
 /* Copies an item. Records that control members are changed for the recovery. */
@@ -172,11 +182,7 @@ static int on_item(const struct blx__item *item, void *data)
 		rebase->note.version = item->version + 1;
 		return add_note(rebase);
 	}
-	if (copy.key_len == BLX__RECOVER_FENCE_LEN &&
-		memcmp(copy.key, BLX__RECOVER_FENCE_KEY, copy.key_len) == 0) {
-		return 0; /* from a previous recovery; add_fence() adds a new one */
-	}
-	if (is_token(item)) {
+	if (is_replaced(item) || is_token(item)) {
 		return 0;
 	}
 	if (order > 0 && !rebase->note_added) {
@@ -209,8 +215,11 @@ static int rebase_build(
 	if (rv == 0 && !rebase->note_added) {
 		rv = add_note(rebase);
 	}
-	if (rv == 0) {
-		rv = add_fence(rebase);
+	if (rv == 0) { /* exclusive services start only after the leader has removed it */
+		rv = add_new(rebase, BLX__RECOVER_FENCE_KEY, BLX__RECOVER_FENCE_LEN, rebase->fence);
+	}
+	if (rv == 0 && rebase->former != NULL) {
+		rv = add_new(rebase, BLX__FORMER_KEY, BLX__FORMER_KEY_LEN, rebase->former);
 	}
 	if (rv == 0) {
 		rv = blx__image_each_item(image, on_kept, rebase);
@@ -222,7 +231,7 @@ int blx__salvage_rebase(const struct blx__image *image, const uint8_t cluster_id
 	struct blx__salvage_start start, struct blx__image **ret_image, blx_error *error)
 {
 	struct blx__image_meta meta = *blx__image_meta(image);
-	struct rebase rebase = {
+	struct rebase rebase = {.former = start.former,
 		.fence = start.is_restore ? BLX__RESTORE_FENCE_TEXT : BLX__RECOVER_FENCE_TEXT};
 	uint8_t key[BLX__KEY_LEN_MAX];
 	char *text = note_text(image, start);

@@ -13,6 +13,7 @@
 
 #include "cluster/group/io/io_meta.h"
 #include "cluster/net/identity.h"
+#include "cluster/raft/members.h"
 #include "cluster/raft/voters.h"
 #include "cluster/wal/scavenge.h"
 #include "core/base/error.h"
@@ -47,8 +48,9 @@ struct blx__salvage {
 	/* With skips_damage and after_hole: the result of all readable entries. No member has ever
 	 * had this state. Owned; otherwise NULL. */
 	struct blx__image *with_holes;
-	struct blx__voters voters; /* of the last configuration in the log */
-	uint64_t conf_index;       /* of that configuration */
+	struct blx__voters voters;    /* of the last configuration in the log */
+	struct blx__members *members; /* owned; likewise, of the system group; NULL: unknown */
+	uint64_t conf_index;          /* of that configuration */
 	/* The newest entry that the member has had, even in a replica that it has dropped. */
 	struct blx__io_floor reached;
 	uint64_t snapshot_index; /* 0: no snapshot */
@@ -84,9 +86,10 @@ bool blx__salvage_is_of_primary(const struct blx__image *image);
 
 /* What sets a new cluster apart from the old one. */
 struct blx__salvage_start {
-	uint64_t salt;     /* of its id */
-	uint64_t revision; /* its first */
-	bool is_restore;   /* the source is a backup, so it may be of any age */
+	uint64_t salt;      /* of its id */
+	uint64_t revision;  /* its first */
+	bool is_restore;    /* the source is a backup, so it may be of any age */
+	const char *former; /* borrowed; the list of former members (group/ancestry.h), or NULL */
 };
 
 /* Returns a start that depends only on the old content, for initial members that must agree. */
@@ -106,7 +109,7 @@ struct blx__salvage_start blx__salvage_start_at(
  *   - Index and term are one higher, and the revision is that of the start.
  *     The revisions between count as compacted.
  *   - The time of the cluster is 0.
- *   - BLX__SALVAGE_KEY records the origin.
+ *   - BLX__SALVAGE_KEY records the origin, and BLX__FORMER_KEY the former members.
  *   - Values keep their conditions, and the new cluster checks all of them again.
  *   - No node owns a service. An exclusive service does not start until hosts of the
  *     old cluster must have stopped it (cluster/recover.h).

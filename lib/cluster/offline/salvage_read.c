@@ -275,6 +275,22 @@ static int no_beginning(
 					: "");
 }
 
+static int read_members(
+	const struct reading *reading, struct blx__salvage *salvage, blx_error *error)
+{
+	struct blx__io_conf conf =
+		blx__io_log_conf(reading->log->entries, reading->log->count, &reading->meta);
+	struct blx__members *members = blx__calloc(1, sizeof *members);
+	int rv = members != NULL ? blx__members_decode(conf.data, conf.len, members) : BLX_ENOMEM;
+
+	if (rv == 0) {
+		salvage->members = members;
+	} else {
+		blx__free(members);
+	}
+	return rv == BLX_ENOMEM ? no_memory(reading->dir->path, error) : 0;
+}
+
 static int replay(struct reading *reading, struct blx__salvage *salvage, blx_error *error)
 {
 	const struct blx__salvage_dir *dir = reading->dir;
@@ -300,7 +316,8 @@ static int replay(struct reading *reading, struct blx__salvage *salvage, blx_err
 	/* Without a valid configuration there are no voters, so the replica is never complete. */
 	salvage->conf_index = blx__io_log_voters(
 		reading->log->entries, reading->log->count, &reading->meta, &salvage->voters);
-	rv = pin(reading, &salvage->image, error);
+	rv = reading->group == BLX__SYSTEM_GROUP ? read_members(reading, salvage, error) : 0;
+	rv = rv != 0 ? rv : pin(reading, &salvage->image, error);
 	return rv == 0 && takes_rest ? apply_rest(reading, salvage, error) : rv;
 }
 
@@ -320,6 +337,8 @@ int blx__salvage_group(const struct blx__salvage_dir *dir, unsigned group,
 	if (rv != 0) {
 		blx__image_unref(ret_salvage->image);
 		ret_salvage->image = NULL;
+		blx__free(ret_salvage->members);
+		ret_salvage->members = NULL;
 	}
 	blx__machine_destroy(reading.machine);
 	return rv;
@@ -339,6 +358,7 @@ void blx__salvage_finish(struct blx__salvage *salvage)
 {
 	blx__image_unref(salvage->image);
 	blx__image_unref(salvage->with_holes);
+	blx__free(salvage->members);
 	*salvage = (struct blx__salvage){0};
 }
 

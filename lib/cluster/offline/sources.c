@@ -2,6 +2,7 @@
 #include "cluster/offline/sources.h"
 
 #include "cluster/group/lost_entries.h"
+#include "cluster/group/member_rows.h"
 #include "cluster/offline/say.h"
 #include "cluster/offline/sources_impl.h"
 #include "cluster/snapshot/set_aside.h"
@@ -208,6 +209,7 @@ static int read_file(struct blx__sources *sources, const char *path, blx_error *
 		return explain_dir(ctl.files, path, rv, error);
 	}
 	sources->consistency = info.consistency;
+	blx__members_of_rows(&info, &sources->saved_members);
 	blx__snapshot_info_finish(&info);
 	if (sources->file != NULL) {
 		blx__image_unref(image);

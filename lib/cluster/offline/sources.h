@@ -27,6 +27,10 @@ void blx__sources_destroy(struct blx__sources *sources); /* NULL is allowed */
 /* Returns the content of all groups, borrowed. */
 struct blx__image *blx__sources_image(const struct blx__sources *sources);
 
+/* Returns the list of former members for the new cluster (group/ancestry.h). A member whose port is
+ * unknown gets that of like_address. Free the list with blx__free(). NULL: out of memory. */
+char *blx__sources_former(const struct blx__sources *sources, const char *like_address);
+
 bool blx__sources_are_a_file(const struct blx__sources *sources);
 
 /* Returns false if the cluster was demoted or a follower. */

@@ -36,6 +36,7 @@ struct blx__sources {
 	const char *file;                           /* borrowed; NULL: none */
 	struct blx__image *saved;                   /* owned: the content of that file */
 	enum blx__snapshot_consistency consistency; /* of that file */
+	struct blx__members saved_members;          /* likewise, without their pins */
 	struct blx__image *image;                   /* owned */
 	bool skips_damage;
 	bool has_damaged_log;

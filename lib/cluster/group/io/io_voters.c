@@ -3,8 +3,8 @@
 
 #include "cluster/raft/raft.h"
 
-uint64_t blx__io_log_voters(const struct blx__wal_entry *entries, size_t count,
-	const struct blx__io_snapshot_meta *meta, struct blx__voters *voters)
+struct blx__io_conf blx__io_log_conf(const struct blx__wal_entry *entries, size_t count,
+	const struct blx__io_snapshot_meta *meta)
 {
 	size_t i = count;
 
@@ -12,12 +12,20 @@ uint64_t blx__io_log_voters(const struct blx__wal_entry *entries, size_t count,
 		i--;
 	}
 	if (i > 0 && entries[i - 1].index >= meta->conf_index) {
-		(void)blx__voters_decode(entries[i - 1].data, entries[i - 1].len, voters);
-		return entries[i - 1].index;
+		return (struct blx__io_conf){
+			entries[i - 1].index, entries[i - 1].data, entries[i - 1].len};
 	}
-	if (meta->conf_len == 0) {
-		return 0;
+	return (struct blx__io_conf){
+		meta->conf_len > 0 ? meta->conf_index : 0, meta->conf, meta->conf_len};
+}
+
+uint64_t blx__io_log_voters(const struct blx__wal_entry *entries, size_t count,
+	const struct blx__io_snapshot_meta *meta, struct blx__voters *voters)
+{
+	struct blx__io_conf conf = blx__io_log_conf(entries, count, meta);
+
+	if (conf.len > 0) {
+		(void)blx__voters_decode(conf.data, conf.len, voters);
 	}
-	(void)blx__voters_decode(meta->conf, meta->conf_len, voters);
-	return meta->conf_index;
+	return conf.index;
 }

@@ -7,8 +7,19 @@
 #include "cluster/raft/voters.h"
 #include "cluster/wal/wal.h"
 
-/* Decodes the newest configuration of a log or its snapshot, and returns its index; 0: there is
- * none. Leaves the voters as they are unless it is valid. */
+/* An encoded configuration. */
+struct blx__io_conf {
+	uint64_t index;   /* 0: there is none */
+	const void *data; /* borrowed */
+	size_t len;
+};
+
+/* Returns the newest configuration of a log or its snapshot. */
+struct blx__io_conf blx__io_log_conf(const struct blx__wal_entry *entries, size_t count,
+	const struct blx__io_snapshot_meta *meta);
+
+/* Decodes that configuration, and returns its index. Leaves the voters as they are unless it is
+ * valid. */
 uint64_t blx__io_log_voters(const struct blx__wal_entry *entries, size_t count,
 	const struct blx__io_snapshot_meta *meta, struct blx__voters *voters);
 

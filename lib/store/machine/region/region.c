@@ -24,6 +24,7 @@ static const struct {
 	const char *name; /* NULL: all below the directory */
 	bool is_local;
 } places[] = {
+	{":ancestry", NULL, true},
 	{":capacity", NULL, true},
 	{":clients", NULL, true},
 	{":config", "acl.enabled", false}, /* or the follower would show what the source hides */

@@ -101,8 +101,9 @@ Test(all_rights, each_system_directory_has_a_decision)
 		/* No host acts on them. */
 		{BLX__RIGHT_WRITE, ":elections :locks :tenants :triggers :views"},
 		{BLX__RIGHT_ADMIN,
-			":acl :blixard :capacity :claims :clients :config :drbd :fork :inputs "
-			":pairs :secret-key :shards :timeline :tokens :units :uses :waits :zones"},
+			":acl :ancestry :blixard :capacity :claims :clients :config :drbd :fork "
+			":inputs :pairs :secret-key :shards :timeline :tokens :units :uses :waits "
+			":zones"},
 		/* But the keys of entries take the rights at these: tests/cli/releases.py. */
 		{BLX__RIGHT_ADMIN, ":releases"},
 		/* Rules name them, and they have no values. */
