@@ -23,6 +23,7 @@ extern const struct fuzz_target fuzz_package;    /* paths and links in the archi
 extern const struct fuzz_target fuzz_path;       /* paths, patterns, names and addresses */
 extern const struct fuzz_target fuzz_record;     /* records below "/:" */
 extern const struct fuzz_target fuzz_region;     /* what a follower cluster asks and gets */
+extern const struct fuzz_target fuzz_related;    /* the exchange between related clusters */
 extern const struct fuzz_target fuzz_request;    /* requests and answers */
 extern const struct fuzz_target fuzz_rights;     /* decisions by access rules */
 extern const struct fuzz_target fuzz_rule;       /* changes of records by clients */

@@ -184,6 +184,16 @@ bool blx__peers_has_stopped(const struct blx__peers *peers, uint64_t id)
 	return peer != NULL && peer->has_stopped;
 }
 
+/* A member with another secret closes a plain connection without a refusal. */
+bool blx__peers_is_displaced(const struct blx__peers *peers, uint64_t id)
+{
+	const struct peer *peer = blx__peer_find(peers, id);
+
+	return peer != NULL && peer->conn == NULL && peer->dial_error[0] != '\0' &&
+	       (peer->dial_code == BLX_EPERM || peer->dial_code == BLX_ECLUSTER ||
+		       (peer->dial_code == BLX_OK && peer->dials_plain));
+}
+
 bool blx__peers_refused_by(const struct blx__peers *peers, uint64_t id)
 {
 	const struct peer *peer = blx__peer_find(peers, id);

@@ -155,6 +155,9 @@ const char *blx__peers_dial_error(const struct blx__peers *peers, uint64_t id);
  */
 bool blx__peers_has_stopped(const struct blx__peers *peers, uint64_t id);
 
+/* Returns whether a process that is not the member has answered the last dial of its address. */
+bool blx__peers_is_displaced(const struct blx__peers *peers, uint64_t id);
+
 /* Returns whether the member refused this one as a non-member and has not been connected
  * since. */
 bool blx__peers_refused_by(const struct blx__peers *peers, uint64_t id);

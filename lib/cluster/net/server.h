@@ -20,6 +20,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct blx__meet;
 struct blx__server;
 
 struct blx__server_cbs {
@@ -41,6 +42,10 @@ struct blx__server_cbs {
 	 * member. */
 	void (*on_asked)(const struct blx__request *request, const struct blx__response *response,
 		void *data);
+	/* Handles a joiner's frame of BLX__KIND_MEET. meet lasts as long as the connection. NULL:
+	 * such frames are ignored. */
+	void (*on_meet)(struct blx__conn *conn, struct blx__meet *meet,
+		const struct blx__frame *frame, void *data);
 };
 
 /* All pointers are borrowed. */

@@ -443,6 +443,10 @@ void blx__guest_on_frame(struct blx__conn *conn, const struct blx__frame *frame,
 	if (frame->kind == BLX__KIND_UNWANTED) {
 		end_unwanted(guest, frame->id);
 	}
+	if (frame->kind == BLX__KIND_MEET && guest->role == BLX__ROLE_JOINER &&
+		server->opts.cbs->on_meet != NULL) {
+		server->opts.cbs->on_meet(conn, &guest->meet, frame, server->opts.data);
+	}
 	if (frame->kind != BLX__KIND_CALL) {
 		return; /* or from a later version */
 	}

@@ -3,6 +3,7 @@
 #ifndef BLX_NET_SERVER_IMPL_H
 #define BLX_NET_SERVER_IMPL_H
 
+#include "cluster/net/meet.h"
 #include "cluster/net/refusals.h"
 #include "cluster/net/server.h"
 #include "core/base/freelist.h"
@@ -44,6 +45,7 @@ struct guest {
 	size_t calls_bytes;
 	struct blx__backlog backlog; /* the same, for its requests */
 	struct blx__timer life;      /* limits a joiner's time */
+	struct blx__meet meet;       /* with a joiner that is a member of a related cluster */
 };
 
 struct call {

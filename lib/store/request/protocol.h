@@ -50,7 +50,8 @@ enum blx__kind {
 	BLX__KIND_KNOWN = 37,      /* pairs of u64 id, u64 instance: net/peers_known.c */
 	BLX__KIND_LINKS = 38,      /* u64 ids to which the sender has no link: member/links.h */
 	BLX__KIND_DISK_SPEED = 39, /* of the sender's disk: group/io/disk_speed.h */
-	BLX__KIND_LINK_FAULTS = 40 /* links that half work: member/link_faults.h */
+	BLX__KIND_LINK_FAULTS = 40, /* links that half work: member/link_faults.h */
+	BLX__KIND_MEET = 41         /* from and to a joiner of a related cluster: net/meet.h */
 };
 
 /* Returns whether name is valid in BLX__OP_CALL for a member, a function or an id: 1 to

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['identity', 'keyring', 'loss', 'on_behalf', 'peers', 'peers_keys', 'peers_known', 'peers_quality',
-  'refusals', 'server', 'server_in', 'server_input']
+foreach name : ['identity', 'keyring', 'loss', 'meet', 'on_behalf', 'peers', 'peers_keys', 'peers_known',
+  'peers_quality', 'refusals', 'server', 'server_in', 'server_input']
   test('unit-net-' + name.replace('_', '-'),
     executable('test-net-' + name,
       files('test_' + name + '.c') + (name.startswith('peers') ? files('trio.c') : []) + (name.startswith('server') ? files('doors.c') : []),
