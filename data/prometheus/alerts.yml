@@ -94,6 +94,10 @@ groups:
         expr: blixard_disk_went_back > 0
         labels: {severity: critical}
         annotations: {summary: "the disk of {{ $labels.instance }} went back in time"}
+      - alert: BlixardSplitBrain
+        expr: blixard_split_brain > 0
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} has met another running cluster with the same history"}
       - alert: BlixardQuota
         expr: >
           (blixard_store_bytes + sum without (group) (blixard_group_bytes) or blixard_store_bytes) / (blixard_quota_bytes > 0) >= 0.9

@@ -108,6 +108,14 @@ tests:
         exp_samples: [{labels: '{instance="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'blixard_split_brain{instance="good"}', values: 0x60}
+      - {series: 'blixard_split_brain{instance="bad"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BlixardSplitBrain", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'blixard_disk_went_back{instance="good"}', values: 0x60}
       - {series: 'blixard_disk_went_back{instance="bad"}', values: 1x60}
     promql_expr_test:

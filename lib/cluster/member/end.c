@@ -43,6 +43,7 @@ static void on_fail_post(struct blx__post *post)
 	(void)pthread_mutex_unlock(&node->view_lock);
 	(void)blx__channels_stop(&node->channels); /* the shutdown waits for them */
 	blx__regions_stop(&node->regions);
+	(void)blx__related_stop(&node->related);
 	blx__shards_fail_requests(&node->shards, BLX_EUNAVAILABLE, node->failure.message);
 	if (node->opts.on_change != NULL) {
 		node->opts.on_change(node->opts.data);
@@ -115,6 +116,7 @@ static void shut_doors(struct blx__node *node)
 	blx__group_refuse_all(node->group);
 	blx__timer_stop(node->env, &node->tick);
 	(void)blx__channels_stop(&node->channels); /* a later step waits for them */
+	(void)blx__related_stop(&node->related);   /* likewise */
 	blx__cuts_stop(&node->cuts);
 	blx__regions_stop(&node->regions);
 	blx__life_stop(&node->shards);
@@ -157,7 +159,8 @@ static void shut_drain(struct blx__node *node)
 		blx__known_idle(node->known) && blx__tls_watch_idle(&node->tls_watch) &&
 		blx__rotation_idle(&node->rotation) && blx__modules_are_idle(node) &&
 		blx__cuts_idle(&node->cuts) && !node->readdress.is_removing &&
-		blx__regions_idle(&node->regions) && blx__integrity_drain(&node->integrity)) {
+		blx__related_stop(&node->related) && blx__regions_idle(&node->regions) &&
+		blx__integrity_drain(&node->integrity)) {
 		shut_next(node);
 		return;
 	}
@@ -305,6 +308,7 @@ static void shut_leave(struct blx__node *node)
 			blx__server_cut(node->server);
 		}
 	}
+	(void)blx__related_stop(&node->related);
 	peers_close(node, on_left_closed);
 }
 

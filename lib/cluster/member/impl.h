@@ -22,6 +22,7 @@
 #include "cluster/member/own_zone.h"
 #include "cluster/member/readdress.h"
 #include "cluster/member/recent.h"
+#include "cluster/member/related.h"
 #include "cluster/member/rotation.h"
 #include "cluster/region/regions.h"
 #include "store/request/tally.h"
@@ -85,6 +86,7 @@ struct blx__node {
 	struct blx__heard heard;
 	struct blx__lagging lagging;
 	struct blx__links links;
+	struct blx__related related;
 	struct blx__audit audit;
 
 	struct blx__module *modules; /* owned; the first of a list */

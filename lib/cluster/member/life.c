@@ -171,6 +171,7 @@ static int node_init(struct blx__node *node, const struct blx__node_opts *opts)
 	node->regions.orders.is_halted = blx__modules_are_halted;
 	node->regions.orders.data = node;
 	blx__heard_init(&node->heard, group);
+	blx__related_init(&node->related, node);
 	node->audit = (struct blx__audit){.group = group};
 	blx__tls_watch_init(&node->tls_watch, opts->env, opts->tls, opts->tls_dir);
 	blx__own_zone_init(&node->own_zone, group, opts->zone);
@@ -362,6 +363,7 @@ static void on_tick(struct blx__timer *timer)
 	blx__heard_tick(&node->heard);
 	blx__lagging_tick(&node->lagging, node->group);
 	blx__links_tick(&node->links, node->group);
+	blx__related_tick(&node->related);
 	blx__step_down_tick(node);
 	blx__modules_foreach (module, node) {
 		if (module->ops->tick != NULL) {
@@ -410,6 +412,7 @@ void blx__node_free(struct blx__node *node)
 	blx__regions_finish(&node->regions);
 	blx__keeper_finish(&node->keeper);
 	blx__links_finish(&node->links);
+	blx__related_finish(&node->related);
 	blx__modules_free(node);
 	blx__rotation_finish(&node->rotation);
 	blx__readdress_finish(&node->readdress);

@@ -165,6 +165,7 @@ static void add_all(struct blx__node *node, struct blx__metrics *out)
 	add_time(node, out);
 	blx__trips_metrics(node->peers, out);
 	blx__link_faults_metrics(&node->links.faults, &view, out);
+	blx__related_metrics(&node->related, out);
 	add_keys(node, out);
 	blx__server_metrics(node->server, out);
 	blx__tally_metrics(&node->tally, out);

@@ -45,6 +45,9 @@ struct blx__module_ops {
 	void (*metrics)(struct blx__module *module, struct blx__metrics *out);
 	/* On the leader of a demoted cluster: whether no host runs an exclusive workload. */
 	bool (*is_halted)(struct blx__module *module);
+	/* Calls cb for each exclusive workload that runs on this host. */
+	void (*each_running)(
+		struct blx__module *module, void (*cb)(void *data, const char *name), void *data);
 	/* As blx__node_lack(), on each tick. */
 	const char *(*lack)(struct blx__module *module);
 

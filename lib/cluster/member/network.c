@@ -204,12 +204,19 @@ static const struct blx__member *member_of(uint64_t id, void *data)
 	return blx__group_member(node->group, id);
 }
 
+static void on_meet(
+	struct blx__conn *conn, struct blx__meet *meet, const struct blx__frame *frame, void *data)
+{
+	blx__related_answer(&((struct blx__node *)data)->related, conn, meet, frame);
+}
+
 static const struct blx__server_cbs server_cbs = {.has_failed = has_failed,
 	.client = client_of,
 	.lags = lags,
 	.has_rules = has_rules,
 	.member = member_of,
-	.on_asked = on_asked};
+	.on_asked = on_asked,
+	.on_meet = on_meet};
 
 static bool is_lost(void *data)
 {

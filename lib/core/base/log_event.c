@@ -38,6 +38,8 @@ static const struct kind {
 		"b817770187954fb1ae75f54716f2beb2"},
 	[BLX__LOGGED_ROLLBACK] = {"disk-went-back", BLX__LOG_ERROR, "node",
 		"37c230ae6818403e89a140c9600749d7"},
+	[BLX__LOGGED_SPLIT_BRAIN] = {"split-brain", BLX__LOG_ERROR, "node",
+		"5d0c9b7e2f6a4c1d8e34a7b9c05f1e62"},
 	[BLX__LOGGED_NODE] = {"node", BLX__LOG_INFO, "cluster", "775aea3fde414754b6895fda578beb3f"},
 	[BLX__LOGGED_SERVICE] = {"service", BLX__LOG_INFO, "cluster",
 		"811502f90c7648e59708cc40dc0d4561"},

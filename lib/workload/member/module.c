@@ -175,6 +175,16 @@ static bool migration_is_halted(struct blx__module *module)
 	return blx__hosts_are_halted(&migration_of(module)->hosts);
 }
 
+static void migration_each_running(
+	struct blx__module *module, void (*cb)(void *data, const char *name), void *data)
+{
+	struct blx__steward *steward = &migration_of(module)->steward;
+
+	if (steward->units != NULL) {
+		blx__agent_each_running(&steward->agent, cb, data);
+	}
+}
+
 static const char *migration_lack(struct blx__module *module)
 {
 	struct blx__migration_module *migration = migration_of(module);
@@ -263,6 +273,7 @@ static const struct blx__module_ops module_ops = {
 	.status = migration_status,
 	.metrics = migration_metrics,
 	.is_halted = migration_is_halted,
+	.each_running = migration_each_running,
 	.lack = migration_lack,
 	.stop_hands_over = migration_stop_hands_over,
 	.delays_stop = migration_delays_stop,

@@ -281,6 +281,10 @@ size_t blx__agent_count_unready(const struct blx__agent *agent);
 /* Counts those whose fence timeout the guard cannot keep. */
 size_t blx__agent_count_slow_fences(const struct blx__agent *agent);
 
+/* Calls cb for each exclusive service whose unit is known to be up. */
+void blx__agent_each_running(
+	const struct blx__agent *agent, void (*cb)(void *data, const char *service), void *data);
+
 /* Calls cb for each service of whose unit something escapes the fence, as in the host's report. */
 void blx__agent_each_unfenceable(struct blx__agent *agent,
 	void (*cb)(void *data, const char *service, const char *cause), void *data);

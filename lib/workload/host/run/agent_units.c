@@ -339,6 +339,18 @@ static bool may_run(const struct blx__agent_entry *entry)
 	       !entry->loser && entry->refused.code != BLX_EINVAL && !blx__agent_is_down(entry);
 }
 
+void blx__agent_each_running(
+	const struct blx__agent *agent, void (*cb)(void *data, const char *service), void *data)
+{
+	for (size_t i = 0; i < agent->index.awake_count; i++) {
+		const struct blx__agent_entry *entry = agent->index.awake[i];
+
+		if (!entry->wish.shared && blx__agent_is_answered(entry) && may_run(entry)) {
+			cb(data, entry->service);
+		}
+	}
+}
+
 bool blx__agent_is_halted(const struct blx__agent *agent)
 {
 	struct blx__list *at;
