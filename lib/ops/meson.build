@@ -16,7 +16,7 @@ ops_sources += files('dashboard/board.c', 'dashboard/dashboard.c', 'dashboard/pa
 ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 'doctor/findings_backup.c',
   'doctor/findings_data.c', 'doctor/findings_list.c', 'doctor/findings_users.c',
   'doctor/findings_host.c', 'doctor/findings_locked.c', 'doctor/findings_modules.c',
-  'doctor/findings_fence_agent.c', 'doctor/findings_rights.c',
+  'doctor/findings_fence_agent.c', 'doctor/findings_related.c', 'doctor/findings_rights.c',
   'doctor/findings_pending.c', 'doctor/findings_stay.c', 'doctor/findings_storage.c',
   'doctor/findings_colocation.c', 'doctor/findings_site.c', 'doctor/host_lacks.c',
   'doctor/findings_ports.c', 'doctor/findings_unfenceable.c', 'doctor/findings_replaced.c',

@@ -209,6 +209,10 @@ foreach name, suites : {'recover_advice': ['live'], 'recover_group_refused': ['l
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
     suite: suites, timeout: 300)
 endforeach
+foreach name, plain : {'split_brain': '', 'split_brain-plain': '1'}
+  test('live-' + name, find_program('split_brain.sh'), env: {'BLIXARD': blixard_exe.full_path(), 'PLAIN': plain},
+    depends: blixard_exe, suite: plain == '' ? ['live'] : ['live', 'all'], timeout: 240)
+endforeach
 subdir('fence')
 subdir('systemd')
 subdir('operations')

@@ -119,6 +119,25 @@ static const struct {
 	[DISPUTED] = {"disputed",
 		"Start all voters, and the majority decides. Or stop the wrong one, and run "
 		"\"blixard node rebuild --force\" there as its user."},
+	[SPLIT_BRAIN] = {"split-brain",
+		"Neither stops by itself. Choose the cluster to keep, and switch off the hosts of "
+		"the "
+		"other one. Its writes since the two parted are not merged: save them first with "
+		"\"blixard snapshot save FILE\" there. If this cluster is a copy that is meant to "
+		"run, \"blixard kv rm /:ancestry/secret\" and \"blixard kv rm "
+		"/:config/recovered/former\" "
+		"here end the relation."},
+	[RELATED_ACTIVE] = {"split-brain",
+		"If that cluster has replaced this one, stop this member, and neither recover it "
+		"nor "
+		"start other voters. Its host can join that cluster with an empty data directory."},
+	[RELATED_IDLE] = {"related-cluster",
+		"Stop those members before further ones return and give them a quorum. Their hosts "
+		"can join this cluster with empty data directories."},
+	[RELATED_UNKNOWN] = {"related-cluster",
+		"The backup or directory was of release 0.4 or earlier. Stop those members: with a "
+		"quorum, they run each service a second time. If they are meant to run, \"blixard "
+		"kv rm /:config/recovered/former\" ends this finding."},
 	[QUOTA] = {"quota",
 		"Delete values, or raise the limit with \"blixard config set NAME LIMIT\"."},
 	[LIMITED] = {"limited",

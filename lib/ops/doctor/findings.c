@@ -26,6 +26,7 @@
 #include "ops/doctor/findings_fence_agent.h"
 #include "ops/doctor/findings_stay.h"
 #include "ops/doctor/findings_storage.h"
+#include "ops/doctor/findings_related.h"
 #include "ops/doctor/findings_replaced.h"
 #include "ops/doctor/findings_unfenceable.h"
 #include "ops/doctor/findings_units.h"
@@ -740,6 +741,7 @@ json_t *blx__findings_of(const json_t *survey)
 		blx__exam_add(&exam, CRITICAL, REMOVED,
 			"%s was removed from the cluster, but still runs", exam.own);
 	} else {
+		blx__findings_check_related(&exam);
 		check_cluster(&exam);
 		blx__findings_check_disk_speeds(&exam);
 		check_each(&exam, "metrics", check_member);
