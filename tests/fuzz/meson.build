@@ -5,7 +5,7 @@ fuzz_names = ['agentd', 'allow', 'applyfile', 'calendar', 'template',
   'checkpoint', 'clifile', 'command', 'conn', 'handover', 'hello', 'json', 'keys', 'ledger', 'manifest', 'package',
   'path', 'record', 'related',
   'region', 'request', 'rights', 'rule', 'runner', 'setting', 'shard', 'snapshot', 'sql', 'stamp',
-  'text', 'token', 'txnfile', 'value', 'wal', 'wire']
+  'text', 'token', 'txnfile', 'value', 'wal', 'watermark', 'wire']
 fuzz_sources = files('fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/scarce.c',
   '../support/faulty_files.c', '../support/manual_loop.c', '../unit/cluster/wal/fake.c',
   '../../cli/shell/words.c', '../../daemons/helper/facts.c',

@@ -7,4 +7,4 @@ const struct fuzz_target *const fuzz_targets[] = {&fuzz_agentd, &fuzz_allow, &fu
 	&fuzz_path, &fuzz_record, &fuzz_region, &fuzz_related, &fuzz_request, &fuzz_rights,
 	&fuzz_rule, &fuzz_runner, &fuzz_setting, &fuzz_shard, &fuzz_snapshot, &fuzz_sql,
 	&fuzz_stamp, &fuzz_template, &fuzz_text, &fuzz_token, &fuzz_txnfile, &fuzz_value, &fuzz_wal,
-	&fuzz_wire, NULL};
+	&fuzz_watermark, &fuzz_wire, NULL};

@@ -39,6 +39,7 @@ extern const struct fuzz_target fuzz_token;      /* what joiners have and send *
 extern const struct fuzz_target fuzz_txnfile;    /* files of "kv txn" */
 extern const struct fuzz_target fuzz_value;      /* durations, sizes, lists and selectors */
 extern const struct fuzz_target fuzz_wal;        /* recovery of the log */
+extern const struct fuzz_target fuzz_watermark;  /* the file that reveals an old directory */
 extern const struct fuzz_target fuzz_wire;       /* messages of raft */
 
 #endif

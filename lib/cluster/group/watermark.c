@@ -3,16 +3,11 @@
 
 #include "cluster/group/impl.h"
 #include "core/base/assert.h"
-#include "core/base/codec.h"
-#include "core/base/crc32c.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 
 #include <inttypes.h>
 #include <string.h>
-
-#define VOTERS_AT  BLX__WATERMARK_SIZE_V5
-#define CLUSTER_AT (VOTERS_AT + BLX__GROUPS_MAX * 4)
 
 static int bytes_read(
 	const struct blx__watermark *watermark, uint8_t *ret_bytes, size_t size, size_t *ret_len)
@@ -28,39 +23,20 @@ static int bytes_read(
 	return rv;
 }
 
-/* Returns whether len bytes were read, and end with their checksum. */
-static bool is_intact(const struct blx__watermark *watermark, size_t len)
-{
-	return watermark->len >= len && blx__load_u32(watermark->bytes + len - 4) ==
-						blx__crc32c(0, watermark->bytes, len - 4);
-}
-
-static void bytes_seal(struct blx__watermark *watermark, size_t len)
-{
-	blx__store_u32(watermark->bytes + len - 4, blx__crc32c(0, watermark->bytes, len - 4));
-	watermark->len = len;
-}
-
-static bool file_read(struct blx__watermark *watermark)
-{
-	int rv = bytes_read(watermark, watermark->bytes, sizeof watermark->bytes, &watermark->len);
-
-	return rv == 0 && is_intact(watermark, BLX__WATERMARK_SIZE_V5);
-}
-
-static void file_take(struct blx__watermark *watermark)
+static void file_read(struct blx__watermark *watermark)
 {
 	const struct blx__identity *identity = watermark->system->info.identity;
-	const uint8_t *bytes = watermark->bytes;
-	bool has_voters =
-		is_intact(watermark, BLX__WATERMARK_SIZE) &&
-		memcmp(bytes + CLUSTER_AT, identity->cluster_id, BLX__CLUSTER_ID_LEN) == 0;
+	struct blx__watermark_file file;
 
-	watermark->is_of_another = blx__load_u64(bytes) != identity->instance;
-	for (size_t i = 0; i < BLX__GROUPS_MAX; i++) {
-		watermark->entries[i].term = blx__load_u64(bytes + 8 + 16 * i);
-		watermark->entries[i].index = blx__load_u64(bytes + 16 + 16 * i);
-		watermark->voters[i] = has_voters ? blx__load_u32(bytes + VOTERS_AT + 4 * i) : 0;
+	if (bytes_read(watermark, watermark->bytes, sizeof watermark->bytes, &watermark->len) !=
+			0 ||
+		!blx__watermark_decode(watermark->bytes, watermark->len, &file)) {
+		return;
+	}
+	watermark->is_of_another = file.instance != identity->instance;
+	memcpy(watermark->entries, file.entries, sizeof watermark->entries);
+	if (memcmp(file.cluster_id, identity->cluster_id, sizeof file.cluster_id) == 0) {
+		memcpy(watermark->voters, file.voters, sizeof watermark->voters);
 	}
 }
 
@@ -75,9 +51,7 @@ int blx__watermark_open(
 	if (watermark->path == NULL) {
 		return BLX_ENOMEM;
 	}
-	if (file_read(watermark)) {
-		file_take(watermark);
-	}
+	file_read(watermark);
 	return 0;
 }
 
@@ -205,8 +179,7 @@ static bool may_replace(struct blx__watermark *watermark)
 	size_t len = 0;
 	int rv = bytes_read(watermark, bytes, sizeof bytes, &len);
 
-	watermark->is_foreign =
-		rv == 0 && len != 0 && len != BLX__WATERMARK_SIZE && len != BLX__WATERMARK_SIZE_V5;
+	watermark->is_foreign = rv == 0 && len != 0 && !blx__watermark_is_size(len);
 	return rv == BLX_ENOENT || (rv == 0 && !watermark->is_foreign);
 }
 
@@ -269,22 +242,16 @@ static void on_written(struct blx__work *work)
 
 static void bytes_fill(struct blx__watermark *watermark)
 {
-	bool has_voters = false;
-	size_t i;
+	const struct blx__identity *identity = watermark->system->info.identity;
+	struct blx__watermark_file file = {.instance = identity->instance};
 
-	blx__store_u64(watermark->bytes, watermark->system->info.identity->instance);
-	for (i = 0; i < BLX__GROUPS_MAX; i++) {
-		blx__store_u64(watermark->bytes + 8 + 16 * i, watermark->entries[i].term);
-		blx__store_u64(watermark->bytes + 16 + 16 * i, watermark->entries[i].index);
-		blx__store_u32(watermark->bytes + VOTERS_AT + 4 * i, watermark->voters[i]);
-		has_voters = has_voters || watermark->voters[i] != 0;
+	memcpy(file.entries, watermark->entries, sizeof file.entries);
+	memcpy(file.voters, watermark->voters, sizeof file.voters);
+	memcpy(file.cluster_id, identity->cluster_id, sizeof file.cluster_id);
+	for (size_t i = 0; i < BLX__GROUPS_MAX; i++) {
+		file.has_cluster = file.has_cluster || file.voters[i] != 0;
 	}
-	bytes_seal(watermark, BLX__WATERMARK_SIZE_V5);
-	if (has_voters) {
-		memcpy(watermark->bytes + CLUSTER_AT, watermark->system->info.identity->cluster_id,
-			BLX__CLUSTER_ID_LEN);
-		bytes_seal(watermark, BLX__WATERMARK_SIZE);
-	}
+	watermark->len = blx__watermark_encode(&file, watermark->bytes);
 }
 
 bool blx__watermark_flush(struct blx__watermark *watermark)

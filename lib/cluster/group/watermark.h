@@ -22,6 +22,7 @@
 
 #include "cluster/group/io/io_meta.h"
 #include "cluster/group/lost_entries.h"
+#include "cluster/group/watermark_file.h"
 #include "cluster/net/identity.h"
 #include "core/base/groups.h"
 #include "core/os/env.h"
@@ -30,13 +31,6 @@
 #include <stdint.h>
 
 struct blx__group;
-
-/* The file: u64 instance of the data directory, u64 term and u64 index for each group, and u32
- * CRC-32C of all that. From cluster version 6, a u32 digest of the voters follows for each group,
- * then the id of the cluster, and another CRC-32C of all before it. */
-#define BLX__WATERMARK_SIZE_V5 (8 + BLX__GROUPS_MAX * 16 + 4)
-#define BLX__WATERMARK_TAIL    (BLX__GROUPS_MAX * 4 + BLX__CLUSTER_ID_LEN + 4)
-#define BLX__WATERMARK_SIZE    (BLX__WATERMARK_SIZE_V5 + BLX__WATERMARK_TAIL)
 
 /* Zeroed: there is none. */
 struct blx__watermark {
