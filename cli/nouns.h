@@ -143,4 +143,10 @@ json_t *watch_json_place(
 /* Continues a line: ": FIELD FROM -> TO, ...". A new record has no FROM. */
 void changes_print(const json_t *changes, bool is_new);
 
+/* ---- cluster/cluster_make.c ---- */
+
+/* Appends the path to the sources of a recovery if it has a watermark, and returns their number.
+ * The array has space for BLX_RECOVER_MORE_MAX + 1. */
+size_t sources_add_watermark(const char **sources, size_t count, const char *path);
+
 #endif

@@ -3,6 +3,8 @@
  * member. */
 #include "cli.h"
 
+#include "../../lib/core/base/watermark_size.h"
+
 #include <sys/stat.h>
 
 #define CLUSTER_NAME "blixard"
@@ -235,6 +237,22 @@ static int print_plan(const struct ctx *ctx, const char *plan, bool done)
 	return EXIT_FAILED;
 }
 
+size_t sources_add_watermark(const char **sources, size_t count, const char *path)
+{
+	struct stat file;
+
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(sources[i], path) == 0) {
+			return count;
+		}
+	}
+	if (count <= BLX_RECOVER_MORE_MAX && access(path, R_OK) == 0 && stat(path, &file) == 0 &&
+		S_ISREG(file.st_mode) && blx__watermark_is_size((uint64_t)file.st_size)) {
+		sources[count++] = path;
+	}
+	return count;
+}
+
 static int recover_cluster(struct ctx *ctx)
 {
 	const char *from[BLX_RECOVER_MORE_MAX + 2] = {arg_needed(ctx, OPT_FROM, "")};
@@ -245,10 +263,13 @@ static int recover_cluster(struct ctx *ctx)
 		.more = from + 1, .accept_loss = opt_flag(&ctx->args, OPT_ACCEPT_LOSS),
 		.confirmed = opt_flag(&ctx->args, OPT_I_UNDERSTAND), .flags = transport_flags(ctx)};
 	char *plan = NULL;
+	size_t count;
 	int code;
 
 	/* One too many, for the error of the library. */
-	opts.more_count = (uint32_t)opt_values(&ctx->args, OPT_FROM, from, COUNT(from)) - 1;
+	count = opt_values(&ctx->args, OPT_FROM, from, COUNT(from));
+	count = sources_add_watermark(from, count, ctx_format(ctx, "%s.watermark", ctx->socket));
+	opts.more_count = (uint32_t)count - 1;
 	opts.from = from[0];
 	opts.flags |= opt_flag(&ctx->args, OPT_SKIP_DAMAGE) ? BLX_RECOVER_SKIP_DAMAGE : 0;
 	code = blx_cluster_recover(&opts, &plan, ctx->error);

@@ -179,7 +179,7 @@ foreach name : alone + ['full_disk', 'bad_input', 'membership', 'grow', 'views',
   'acl', 'change_over', 'client', 'impostor', 'rotate_killed', 'tokens', 'alone', 'doctor', 'recover_shards',
   'autopilot', 'backup', 'backup_schedule', 'damage', 'diverge', 'follower', 'services_no_quorum', 'shards',
   'failover_time', 'timeline', 'why', 'zones', 'by_hand', 'limits', 'trace', 'sql', 'cut', 'leases', 'locks',
-  'lagging'
+  'lagging', 'recover_watermark'
   ] + (dep_http.found() ? ['metrics'] : []) + (dep_curses.found() ? ['top'] : [])
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
     # On full disks, each of some 60 puts may wait a second for a snapshot to free a segment.

@@ -55,6 +55,7 @@ static int read_group(struct blx__sources *sources, struct member *member,
 	blx_error why = BLX_ERROR_INIT;
 	int rv = blx__salvage_group(dir, number, &replica, &why);
 
+	member->reached[number] = replica.reached;
 	if (blx__io_floor_is_above(replica.reached, group->reached.term, group->reached.index)) {
 		group->reached = replica.reached;
 	}
@@ -118,13 +119,14 @@ static void note_damages(struct blx__sources *sources, const struct blx__salvage
 	}
 }
 
-static int note_lost(
-	struct blx__sources *sources, const struct blx__salvage_dir *dir, blx_error *error)
+static int note_lost(struct blx__sources *sources, struct member *member,
+	const struct blx__salvage_dir *dir, blx_error *error)
 {
 	struct blx__lost_entries lost;
 	int rv = blx__lost_entries_read(dir->env->files, dir->path, &lost, error);
 
 	for (unsigned i = 0; i < BLX__GROUPS_MAX; i++) {
+		blx__sources_note_entry(member, i, lost.of[i].entry);
 		if (lost.of[i].entry.index > sources->groups[i].lost.index) {
 			sources->groups[i].lost = lost.of[i].entry;
 		}
@@ -150,11 +152,10 @@ static int read_member(
 	*member = (struct member){.path = dir->path, .identity = dir->identity};
 	sources->count++;
 	note_damages(sources, dir);
-	rv = rv != 0 ? rv : note_lost(sources, dir, error);
 	for (i = 0; rv == 0 && i < BLX__GROUPS_MAX; i++) {
 		rv = read_group(sources, member, dir, i, error);
 	}
-	return rv;
+	return rv != 0 ? rv : note_lost(sources, member, dir, error);
 }
 
 /* Returns the time at the end of the name of a scheduled backup (embed/backup_dir.h), or "". */
@@ -229,7 +230,8 @@ static int read_path(struct blx__sources *sources, const char *path, blx_error *
 	int rv = blx__salvage_open(sources->env, path, &dir, &why);
 
 	if (rv == BLX_ENOENT) {
-		return read_file(sources, path, error);
+		rv = blx__sources_read_watermark(sources, path, error);
+		return rv == BLX_ENOENT ? read_file(sources, path, error) : rv;
 	}
 	if (rv == BLX_ECORRUPT) { /* the other sources may be enough */
 		blx__say(&sources->damages, "  %s\n", why.message);
@@ -301,7 +303,8 @@ static int read_set_aside(struct blx__sources *sources, blx_error *error)
 
 /* ---- folding -------------------------------------------------------------------- */
 
-unsigned blx__sources_voters_read(const struct blx__sources *sources, unsigned number)
+static unsigned count_voters(
+	const struct blx__sources *sources, unsigned number, bool needs_watermark)
 {
 	const struct blx__voters *voters = &sources->groups[number].best.voters;
 	unsigned count = 0;
@@ -311,10 +314,21 @@ unsigned blx__sources_voters_read(const struct blx__sources *sources, unsigned n
 	for (i = 0; i < voters->count; i++) {
 		for (j = 0; j < sources->count; j++) {
 			count += sources->members[j].identity.id == voters->ids[i] &&
-				 sources->members[j].has_replica[number];
+				 sources->members[j].has_replica[number] &&
+				 (sources->members[j].has_watermark || !needs_watermark);
 		}
 	}
 	return count;
+}
+
+unsigned blx__sources_voters_read(const struct blx__sources *sources, unsigned number)
+{
+	return count_voters(sources, number, false);
+}
+
+bool blx__sources_is_vouched(const struct blx__sources *sources, unsigned number)
+{
+	return 2 * count_voters(sources, number, true) > sources->groups[number].best.voters.count;
 }
 
 static bool is_behind(const struct group *group)
@@ -346,6 +360,11 @@ static int check_system(
 	if (image == NULL && sources->system_error.code != 0) {
 		blx__error_copy(error, &sources->system_error);
 		return sources->system_error.code;
+	}
+	if (sources->count == 0 && sources->file == NULL) {
+		return blx__error_set(error, BLX_EINVAL,
+			"recover from %s: it is a watermark; give the data directory too",
+			sources->watermarks->path);
 	}
 	if (image == NULL || blx__image_meta(image)->index == 0) {
 		return blx__error_set(error, BLX_ENOENT,
@@ -486,6 +505,9 @@ int blx__sources_read(struct blx__env *env, const char *const *paths, size_t cou
 	for (i = 0; rv == 0 && i < count; i++) {
 		rv = read_path(sources, paths[i], error);
 	}
+	if (rv == 0) {
+		blx__sources_apply_watermarks(sources);
+	}
 	for (unsigned number = 0; rv == 0 && number < BLX__GROUPS_MAX; number++) {
 		rv = blx__sources_compare(sources, number, error);
 	}
@@ -512,6 +534,7 @@ void blx__sources_destroy(struct blx__sources *sources)
 			blx__history_finish(&sources->members[j].histories[i]);
 		}
 	}
+	blx__sources_free_watermarks(sources);
 	blx__image_unref(sources->image);
 	blx__image_unref(sources->saved);
 	blx__buf_finish(&sources->damages);

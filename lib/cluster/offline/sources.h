@@ -4,6 +4,7 @@
  * file. Each group is taken from the directory with its newest log, as an election would choose it.
  * A log that has missed a change of the voters is passed over, and one that lacks what another has
  * committed is a loss (offline/history.h).
+ * Watermarks may be among the sources, and reveal directories that are old copies.
  * A file alone is the system group. Beside directories it is a backup, for slots that they lack.
  * A replica that a rebuild has set aside counts if it is newer than all others of its group.
  * The order of the sources does not change the result. Offline and blocking.

@@ -117,11 +117,18 @@ bool blx__sources_lack_lost(const struct group *group)
 
 void blx__sources_say_forks(struct blx__sources *sources, unsigned number)
 {
-	if (blx__sources_lack_lost(&sources->groups[number])) {
+	const struct group *group = &sources->groups[number];
+
+	if (blx__sources_lack_lost(group) && group->watermark != NULL) {
+		blx__say(&sources->report.losses,
+			"  group %u lacks acknowledged writes: a member had entry %" PRIu64
+			", by the watermark %s\n",
+			number, group->lost.index, group->watermark);
+	} else if (blx__sources_lack_lost(group)) {
 		blx__say(&sources->report.losses,
 			"  group %u lacks acknowledged writes: a member had entry %" PRIu64
 			" before its disk went back\n",
-			number, sources->groups[number].lost.index);
+			number, group->lost.index);
 	}
 	for (size_t i = 0; i < sources->count; i++) {
 		const struct member *member = &sources->members[i];
@@ -132,8 +139,7 @@ void blx__sources_say_forks(struct blx__sources *sources, unsigned number)
 				"    Their histories differ, as after a disk went back. Give only "
 				"the "
 				"directories of the one to keep.\n",
-				number, sources->groups[number].survivor->identity.name,
-				member->identity.name);
+				number, group->survivor->identity.name, member->identity.name);
 		}
 	}
 }

@@ -66,6 +66,19 @@ static void say_set_aside(const struct group *group, unsigned number, struct blx
 	}
 }
 
+static const char *verdict_of(const struct blx__sources *sources, unsigned number)
+{
+	if (sources->groups[number].has_fork) {
+		return "the directories have forked";
+	}
+	if (!blx__sources_is_whole(sources, number)) {
+		return "may be behind";
+	}
+	return blx__sources_is_vouched(sources, number)
+		       ? "complete"
+		       : "complete, unless a directory is an old copy";
+}
+
 static void say_groups(const struct blx__sources *sources, struct blx__buf *buf)
 {
 	bool are_whole = true;
@@ -88,15 +101,11 @@ static void say_groups(const struct blx__sources *sources, struct blx__buf *buf)
 			i, group->member->identity.name, blx__image_meta(group->best.image)->index,
 			blx__image_meta(group->best.image)->term,
 			blx__sources_voters_read(sources, i), group->best.voters.count,
-			group->has_fork                     ? "the directories have forked"
-			: blx__sources_is_whole(sources, i) ? "complete"
-							    : "may be behind");
+			verdict_of(sources, i));
 		say_damaged(&group->best, buf);
 		are_whole = are_whole && (group->has_fork || blx__sources_is_whole(sources, i));
 	}
-	blx__say(buf,
-		"  Writes that were never acknowledged may be included. If a directory is an\n"
-		"  old copy, later writes are missing even from a group that is complete.\n");
+	blx__say(buf, "  Writes that were never acknowledged may be included.\n");
 	if (!are_whole) {
 		blx__say(buf,
 			"  A group that is behind lacks acknowledged writes, and its parts of "
@@ -130,6 +139,7 @@ void blx__sources_describe(const struct blx__sources *sources, struct blx__buf *
 	} else if (sources->count > 0) {
 		say_groups(sources, buf);
 	}
+	blx__sources_say_watermarks(sources, buf);
 	if (sources->consistency == BLX__SNAPSHOT_STALE) {
 		blx__say(buf,
 			"  %s is a stale backup: it may also lack writes from before it was "
