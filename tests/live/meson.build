@@ -209,10 +209,14 @@ foreach name, suites : {'recover_advice': ['live'], 'recover_group_refused': ['l
   test('live-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
     suite: suites, timeout: 300)
 endforeach
-foreach name, plain : {'split_brain': '', 'split_brain-plain': '1'}
-  test('live-' + name, find_program('split_brain.sh'), env: {'BLIXARD': blixard_exe.full_path(), 'PLAIN': plain},
-    depends: blixard_exe, suite: plain == '' ? ['live'] : ['live', 'all'], timeout: 240)
+test('live-split_brain', find_program('split_brain.sh'), args: 'short', env: live_env, depends: blixard_exe,
+  suite: 'live', timeout: 120)
+foreach name, plain : {'tls': '', 'plain': '1'}
+  test('live-split_brain-' + name, find_program('split_brain.sh'),
+    env: {'BLIXARD': blixard_exe.full_path(), 'PLAIN': plain}, depends: blixard_exe, suite: ['live', 'all'], timeout: 300)
 endforeach
+test('live-restore_returns', find_program('restore_returns.sh'), env: live_env, depends: [blixard_exe, beat, helper_exe],
+  suite: ['live', 'all'], timeout: 600)
 subdir('fence')
 subdir('systemd')
 subdir('operations')

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Members of a cluster and of those that were recovered from it meet, and both sides report it.
-# restore_returns.sh has services. PLAIN=1 runs the members without keys.
+# restore_returns.sh has services. PLAIN=1 runs the members without keys. The argument "short" ends
+# the test after the first alarm.
 . "$(dirname "$0")/lib.sh"
 
 [ -z "${PLAIN:-}" ] || plain=(--insecure-transport)
@@ -55,6 +56,7 @@ for name in x b; do until_true 20 grep -q "split brain: " "$dir/$name.log"; done
 
 echo "-- neither stops"
 for name in x b; do expect 0 "" on "$name" kv put /goes-on 1; done
+[ "${1:-}" != short ] || exit 0
 
 echo "-- a second restore still knows the first cluster"
 on x snapshot save "$dir/x.db" >/dev/null
