@@ -16,7 +16,8 @@ if dep_systemd.found()
     'blixard-exec.socket', 'blixard-exec@.service',
     'blixard-data.socket', 'blixard-data@.service', 'blixard-logs.socket', 'blixard-logs@.service',
     'blixard-programs.socket', 'blixard-programs@.service',
-    'blixard-vm.socket', 'blixard-vm@.service', 'blixard-gates.service', 'microvm@.service']
+    'blixard-vm.socket', 'blixard-vm@.service', 'blixard-gates.service',
+    'microvm@.service', 'microvm-virtiofsd@.service']
     configure_file(input: unit, output: unit, command: [sed, unit_paths, '@INPUT@'], capture: true,
       install_dir: prefix / get_option('systemdsystemunitdir'))
   endforeach

@@ -121,6 +121,8 @@ in
       startLimitBurst = 5;
       # A restart by systemd must not let the runner create a lost volume again.
       serviceConfig.ExecStartPre = [ "${cfg.package}/sbin/blixard-helper check" ];
+      # Most runners' scripts return before the guest has shut down, which kills it.
+      serviceConfig.ExecStop = lib.mkForce "${cfg.package}/sbin/blixard-helper stop";
     };
     # A guest outlives the generation of the host that has its runner.
     systemd.tmpfiles.rules = map

@@ -24,7 +24,7 @@ stdenv.mkDerivation {
   '';
 
   # NixOS would merge it with the unit of microvm.nix.
-  postInstall = "rm $out/lib/systemd/system/microvm@.service";
+  postInstall = "rm $out/lib/systemd/system/microvm{,-virtiofsd}@.service";
 
   meta = {
     description = "Embeddable replicated store and service placement for small clusters";

@@ -178,6 +178,16 @@ int host_up(void)
 	return code;
 }
 
+int host_serve_shares(void)
+{
+	struct walk runner = {.path = ""};
+	char target[PATH_MAX];
+	int cause = find_runner("current", &runner, target);
+
+	return cause != 0 ? fail("serve the shares of", runner.path, cause)
+			  : run(&runner, "bin/virtiofsd-run");
+}
+
 /* This also follows a refused start. The machine has stopped, whatever its devices do. */
 int host_down(void)
 {

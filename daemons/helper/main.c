@@ -12,6 +12,7 @@
 #include "programs/programs.h"
 #include "request.h"
 #include "rsync.h"
+#include "stop.h"
 #include "vm.h"
 
 #include <blixard/library.h>
@@ -44,6 +45,13 @@ static const struct mode {
 
 #define MODES_COUNT (sizeof modes / sizeof modes[0])
 
+/* The steps of a microVM's units. run() returns the exit status. */
+static const struct step {
+	const char *name;
+	int (*run)(void);
+} steps[] = {{"check", last_run_check}, {"up", host_up}, {"virtiofsd", host_serve_shares},
+	{"stop", stop_guest}, {"down", host_down}};
+
 static const struct option options[] = {{"dir", required_argument, NULL, 'd'},
 	{"request", required_argument, NULL, 'r'}, {"help", no_argument, NULL, 'h'},
 	{"version", no_argument, NULL, 'V'}, {NULL, 0, NULL, 0}};
@@ -51,7 +59,7 @@ static const struct option options[] = {{"dir", required_argument, NULL, 'd'},
 static int print_help(FILE *to, int code)
 {
 	(void)fputs("usage: blixard-helper MODE [--dir DIR] [--request JSON]\n"
-		    "       blixard-helper check|up|down\n"
+		    "       blixard-helper check|up|virtiofsd|stop|down\n"
 		    "Serves one request of the blixard member on standard input and output.\n\n",
 		to);
 	for (size_t i = 0; i < MODES_COUNT; i++) {
@@ -59,6 +67,7 @@ static int print_help(FILE *to, int code)
 	}
 	(void)fputs(
 		"up and down make and remove the devices of the microVM in the working directory.\n"
+		"virtiofsd serves its shares. stop shuts its guest down, and waits for $MAINPID.\n"
 		"check fails unless it has the disks with which the cluster has started it.\n"
 		"See blixard-helper(8).\n",
 		to);
@@ -92,14 +101,10 @@ int main(int argc, char **argv)
 	const char *line = NULL;
 	int option;
 
-	if (argc == 2 && strcmp(argv[1], "check") == 0) {
-		return last_run_check();
-	}
-	if (argc == 2 && strcmp(argv[1], "up") == 0) {
-		return host_up();
-	}
-	if (argc == 2 && strcmp(argv[1], "down") == 0) {
-		return host_down();
+	for (size_t i = 0; argc == 2 && i < sizeof steps / sizeof steps[0]; i++) {
+		if (strcmp(argv[1], steps[i].name) == 0) {
+			return steps[i].run();
+		}
 	}
 	if (argc > 2 && strcmp(argv[1], "rsh") == 0) {
 		return rsync_rsh();

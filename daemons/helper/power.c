@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verbs wake and shutdown. Only wake resumes a guest that a migration has paused. */
+#include "api.h"
 #include "mirror.h"
 #include "stale.h"
 #include "verbs.h"
 
 #include "core/base/assert.h"
-
-/* A guest that is still booting misses the button. */
-#define PRESS_AGAIN_MS 2000
 
 /* Ends a step early, and is no failure. */
 #define DISCARDED (QEMU_AGAIN + 1)
@@ -149,6 +147,8 @@ int vm_shutdown(struct vm *vm)
 
 	if (rv == 0 && qemu.runner.qmp[0] != 0) {
 		rv = qemu_repeat(&qemu, shutdown_step, &press_at_ms);
+	} else if (rv == 0 && api_is_offered(&qemu.runner)) {
+		rv = api_shutdown(vm, &qemu.runner, qemu.deadline_ms);
 	}
 	qemu_finish(&qemu);
 	return rv == BLX_ECONNECT || rv == BLX_ENOENT ? 0 : rv;

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "qemu.h"
 
+#include "pidfd.h"
+
 #include "core/base/assert.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <openssl/rand.h>
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #define TIMEOUT_MS 30000
@@ -169,12 +168,8 @@ int qemu_set_capabilities(struct qemu *qemu, bool is_source, bool has_mirror)
 
 int qemu_watch(struct qemu *qemu)
 {
-	struct ucred peer;
-	socklen_t len = sizeof peer;
-
-	if (qemu->process < 0 &&
-		getsockopt(qemu->qmp.fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0) {
-		qemu->process = (int)syscall(SYS_pidfd_open, peer.pid, 0);
+	if (qemu->process < 0) {
+		qemu->process = pidfd_of_peer(qemu->qmp.fd);
 	}
 	if (qemu->process < 0) {
 		return request_fail(qemu->vm->request, errno == ESRCH ? BLX_ECONNECT : BLX_EFAILED,
@@ -185,9 +180,7 @@ int qemu_watch(struct qemu *qemu)
 
 static bool has_ended(const struct qemu *qemu)
 {
-	struct pollfd process = {.fd = qemu->process, .events = POLLIN};
-
-	return poll(&process, 1, 0) > 0;
+	return pidfd_wait(qemu->process, -1, 0);
 }
 
 int qemu_quit(struct qemu *qemu)

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The verb status: which process has the guest, and why QEMU has paused it. */
+/* The verb status: which process has the guest, and why the guest does not run. */
 #include "engine.h"
+#include "vcpus.h"
 #include "verbs.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -12,9 +14,28 @@
 
 struct status {
 	bool may_resume;
-	char process[QEMU_PROCESS_SIZE]; /* "": no QEMU runs */
+	struct vcpus vcpus;              /* pid 0: they are not watched */
+	char process[QEMU_PROCESS_SIZE]; /* "": none is known to run */
 	char paused[CAUSE_SIZE];         /* "": it runs, or a migration has paused it */
+	bool is_down;                    /* the hypervisor has not paused it; see vcpus.h */
 };
+
+static void poll_vcpus(struct status *status, const json_t *cpus)
+{
+	(void)snprintf(
+		status->paused, CAUSE_SIZE, "%s", vcpus_poll(&status->vcpus, cpus, now_ms()));
+	status->is_down = status->paused[0] != '\0';
+}
+
+static int poll_qemu_vcpus(struct qemu *qemu, struct status *status)
+{
+	int rv = qmp_call(&qemu->qmp, "query-cpus-fast", NULL);
+
+	if (rv == 0) {
+		poll_vcpus(status, qemu->qmp.result);
+	}
+	return qmp_optional(rv);
+}
 
 static int describe_io_error(struct qemu *qemu, char ret_cause[CAUSE_SIZE])
 {
@@ -48,8 +69,12 @@ static int status_step(struct qemu *qemu, void *data)
 	int rv = qemu_identify(qemu, status->process);
 
 	status->paused[0] = '\0';
-	if (rv != 0 || is_moving || qemu_is(qemu, "running")) {
+	status->is_down = false;
+	if (rv != 0 || is_moving) {
 		return rv;
+	}
+	if (qemu_is(qemu, "running")) {
+		return status->vcpus.pid != 0 ? poll_qemu_vcpus(qemu, status) : 0;
 	}
 	if (!qemu_is(qemu, "io-error")) {
 		(void)snprintf(status->paused, CAUSE_SIZE, "its run state is %s", qemu->status);
@@ -64,6 +89,11 @@ static int read_status(struct qemu *qemu, struct status *status)
 {
 	int rv;
 
+	if (qemu->runner.qmp[0] == 0 && status->vcpus.pid != 0 && kill(status->vcpus.pid, 0) == 0) {
+		(void)snprintf(status->process, sizeof status->process, "%d", status->vcpus.pid);
+		poll_vcpus(status, NULL);
+		return 0;
+	}
 	qemu->deadline_ms = now_ms() + ANSWER_MS;
 	rv = qemu_repeat(qemu, status_step, status);
 	if (rv == BLX_ECONNECT || rv == BLX_ENOSYS) {
@@ -80,8 +110,13 @@ static int await_change(struct qemu *qemu, struct status *status)
 	struct request *request = qemu->vm->request;
 	const char *known = request_text(request, "paused");
 	int64_t until_ms = qemu->deadline_ms;
-	int rv;
+	int64_t pid = 0;
+	int rv = request_number(request, "pid", INT32_MAX, &pid);
 
+	if (rv != 0) {
+		return rv;
+	}
+	vcpus_init(&status->vcpus, (pid_t)pid, known != NULL ? known : "", now_ms());
 	status->may_resume = known != NULL && known[0] != '\0';
 	rv = read_status(qemu, status);
 	while (rv == 0 && known != NULL && strcmp(known, status->paused) == 0 &&
@@ -133,7 +168,7 @@ int vm_status(struct vm *vm)
 	}
 	qemu_finish(&qemu);
 	return rv != 0 ? rv
-		       : request_results(
-				 vm->request, json_pack("{s:s,s:s}", "process", status.process,
-						      "paused", status.paused));
+		       : request_results(vm->request,
+				 json_pack("{s:s,s:s,s:b}", "process", status.process, "paused",
+					 status.paused, "down", status.is_down));
 }

@@ -6,6 +6,8 @@
 #include "qemu.h"
 
 #define CONSOLE_SOCKET "console.sock"
+/* A guest that is still booting misses a button. */
+#define PRESS_AGAIN_MS 2000
 
 int vm_inspect(struct vm *vm);
 int vm_prepare(struct vm *vm);

@@ -113,6 +113,7 @@ systemd-sysusers %{_sysusersdir}/blixard.conf && systemd-tmpfiles --create %{_tm
 %{_datadir}/zsh/site-functions/_blixard
 %{_unitdir}/blixard*
 %{_unitdir}/microvm@.service
+%{_unitdir}/microvm-virtiofsd@.service
 %{_unitdir}/sockets.target.wants/blixard-data.socket
 %{_systemdgeneratordir}/blixard-generator
 %{_systemdusergeneratordir}/blixard-generator

@@ -9,6 +9,7 @@ let
     mkIf = condition: value: if condition then value else null;
     mkMerge = foldl' merge null;
     mkDefault = value: value;
+    mkForce = value: { forced = value; };
     optional = condition: value: if condition then [ value ] else [ ];
     concatStrings = concatStringsSep "";
     concatMapStrings = f: list: concatStrings (map f list);

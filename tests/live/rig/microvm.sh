@@ -7,7 +7,7 @@
 microvm_host() {
 	local name data=$(realpath "$rig/../../../data")
 	chmod 755 "$dir"
-	for name in blixard-vm.socket blixard-vm@.service microvm@.service; do
+	for name in blixard-vm.socket blixard-vm@.service microvm@.service microvm-virtiofsd@.service; do
 		sed "s|/usr/sbin/blixard-helper|$BLIXARD_HELPER|" "$data/$name" >"$dir/h$1/units/$name"
 	done
 	cp "$data/blixard-logs.socket" "$dir/h$1/units"
