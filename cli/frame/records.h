@@ -21,6 +21,9 @@ blx_service_opts svc_opts_of(struct ctx *ctx);
 
 /* Returns --bandwidth in bytes a second; 0: it is not given. */
 uint64_t take_bandwidth(const struct ctx *ctx);
+/* Warns if the last stop of the service or VM of the first argument was a kill. Returns the record
+ * of that service; NULL: there is none. */
+const blx_record *warn_if_killed(const struct ctx *ctx);
 /* Migrates the service or VM of the first argument to --to. how may be NULL. */
 int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how);
 

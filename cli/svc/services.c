@@ -132,7 +132,7 @@ static int order_give(
 }
 
 /* The wait has just read the record at this member. It may have been removed since. */
-static void explain_end(const struct ctx *ctx, bool is_stop)
+const blx_record *warn_if_killed(const struct ctx *ctx)
 {
 	blx_read_opts opts = BLX_READ_OPTS_INIT;
 	const char *name = ctx->args.words[0];
@@ -142,8 +142,15 @@ static void explain_end(const struct ctx *ctx, bool is_stop)
 		hint(ctx, "blixard: %s was killed, because it did not stop within its stop timeout",
 			name);
 	}
+	return service;
+}
+
+static void explain_end(const struct ctx *ctx, bool is_stop)
+{
+	const blx_record *service = warn_if_killed(ctx);
+
 	if (service != NULL && is_stop) {
-		wait_must_be_confirmed(ctx, name, KEEP(ctx, record_whole(service)));
+		wait_must_be_confirmed(ctx, ctx->args.words[0], KEEP(ctx, record_whole(service)));
 	}
 }
 

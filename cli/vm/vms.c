@@ -48,6 +48,9 @@ static int perform(struct ctx *ctx)
 
 	wait_if_wanted(ctx, &(struct wait){order_give, ctx->args.words[0], &order, WAIT_MS,
 				    *call == blx_vm_stop ? wait_judge_stop : wait_judge_start});
+	if (order.opts.wait && *call != blx_vm_start) {
+		(void)warn_if_killed(ctx);
+	}
 	if (order.opts.wait && *call == blx_vm_stop) {
 		progress_line(ctx, "%s: Stopped", ctx->args.words[0]);
 	}

@@ -248,7 +248,9 @@ static int start(const struct host *host, struct unit *unit, const struct blx__u
 	if (unit->status.active != BLX_UNIT_ACTIVE || call->verb == BLX_UNIT_RESTART) {
 		(void)snprintf(unit->started_with, sizeof unit->started_with, "%.200s %u", program,
 			call->setup != NULL ? call->setup->stop_timeout_ms : 0);
-		unit->fault = unit->fault == CLUSTER_HANGS ? CLUSTER_SOUND : unit->fault;
+		if (unit->fault == CLUSTER_HANGS || unit->fault == CLUSTER_HALTS) {
+			unit->fault = CLUSTER_SOUND;
+		}
 		unit->paused = unit->incoming;
 		unit->boots += !unit->incoming;
 		unit->copy = 0;
@@ -268,7 +270,7 @@ static void probe(const struct unit *unit, blx_error *error)
 	if (unit->fault == CLUSTER_FORBIDS_CHECK) {
 		(void)blx__error_set(error, BLX_EPERM, "it is not allowed");
 	} else if (unit->fault == CLUSTER_FAILS_CHECK || unit->fault == CLUSTER_HANGS ||
-		   unit->status.active != BLX_UNIT_ACTIVE) {
+		   unit->fault == CLUSTER_HALTS || unit->status.active != BLX_UNIT_ACTIVE) {
 		error->code = BLX_EFAILED;
 	}
 }

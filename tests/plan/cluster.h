@@ -32,6 +32,7 @@ enum cluster_fault {
 	CLUSTER_PREPARE_FAILS,
 	CLUSTER_FAILS_CHECK,
 	CLUSTER_HANGS, /* it fails its check until its next start */
+	CLUSTER_HALTS, /* likewise, and its hypervisor shows it */
 	CLUSTER_FORBIDS_CHECK,
 	CLUSTER_FORBIDS_START, /* a process runs on */
 	CLUSTER_DROPS_COPIES,  /* as a firewall does */

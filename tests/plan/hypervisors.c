@@ -100,8 +100,11 @@ void vmm_allow_emulation(char **args)
 static int tell_status(const struct unit *unit, struct blx__vmm_call *call)
 {
 	name_process(unit, call);
+	call->result.is_down = unit->fault == CLUSTER_HALTS && call->pid == unit->status.main_pid;
 	(void)snprintf(call->result.paused, sizeof call->result.paused, "%s",
-		unit->fault == CLUSTER_DISK_IS_FULL ? "no space" : "");
+		call->result.is_down                  ? "has halted"
+		: unit->fault == CLUSTER_DISK_IS_FULL ? "no space"
+						      : "");
 	if (unit->fault == CLUSTER_HIDES_STATUS) {
 		return BLX_EIO;
 	}

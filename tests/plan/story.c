@@ -758,6 +758,7 @@ static const struct {
 	{"given a firewall keeps copies of * from *", CLUSTER_DROPS_COPIES},
 	{"given copies of * fail on *", CLUSTER_BREAKS_COPIES},
 	{"when the disk of * is full on *", CLUSTER_DISK_IS_FULL},
+	{"when the guest of * halts on *", CLUSTER_HALTS},
 	{"when * hangs on *", CLUSTER_HANGS},
 	{"when the check of * is forbidden on *", CLUSTER_FORBIDS_CHECK},
 	{"when a start of * is forbidden on *", CLUSTER_FORBIDS_START},

@@ -475,6 +475,7 @@ static void perform(struct blx__vm_job *job)
 	case UNIT_KILL:
 		log_job(job, "has not shut down in time, and is killed");
 		job->entry->agent->measures.kills++;
+		blx__agent_outcome_note_kill(job->entry);
 		call_unit(job, BLX_UNIT_KILL);
 		break;
 	case END:

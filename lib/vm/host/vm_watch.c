@@ -23,6 +23,7 @@ struct blx__vm_watch {
 	bool is_calling;
 	bool is_known;
 	struct blx__vmm_engine engine; /* by the first answer; a process keeps it */
+	bool is_down;
 	uint64_t again_ns;
 	char cause[BLX__DETAIL_MAX]; /* as the helper says it; empty: the guest runs */
 	char detail[BLX__DETAIL_MAX];
@@ -43,8 +44,9 @@ static void on_status(struct blx__vmm_call *call, const blx_error *error)
 	watch->engine = watch->is_known ? watch->engine : call->result.engine;
 	watch->is_known = true;
 	memcpy(watch->cause, call->result.paused, sizeof watch->cause);
-	(void)snprintf(
-		watch->detail, sizeof watch->detail, "its guest is paused: %.200s", watch->cause);
+	watch->is_down = call->result.is_down;
+	(void)snprintf(watch->detail, sizeof watch->detail, "its guest %s%.200s",
+		watch->is_down ? "" : "is paused: ", watch->cause);
 	agent->ops->wake(agent->data);
 }
 
@@ -57,6 +59,7 @@ static void ask(struct blx__vm_watch *watch, const char *name)
 	watch->call = (struct blx__vmm_call){.verb = BLX__VMM_STATUS,
 		.name = name,
 		.paused = watch->is_known ? watch->cause : NULL,
+		.pid = watch->main_pid,
 		.timeout_ms = WAIT_MS,
 		.done = on_status,
 		.data = watch};
@@ -114,6 +117,7 @@ void blx__vm_watch_observe(struct blx__agent_entry *entry, struct blx__agent_vie
 	}
 	if (watch != NULL && watch->is_known) {
 		view->paused = watch->cause[0] != '\0' ? watch->detail : NULL;
+		view->is_guest_down = watch->is_down;
 	} else {
 		view->paused = entry->wish.said_paused ? "its guest is paused" : NULL;
 	}

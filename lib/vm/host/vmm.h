@@ -84,6 +84,7 @@ struct blx__vmm_result {
 	/* of await and status. Empty: none runs, or the hypervisor cannot tell. */
 	char process[BLX__PROCESS_SIZE];
 	char paused[BLX__DETAIL_MAX]; /* of status; empty: it is not, or by a migration */
+	bool is_down; /* of status: paused says that the guest has halted or rebooted by itself */
 	/* of send, in bytes. They change while it is under way. */
 	int64_t copied;
 	int64_t total;
@@ -97,6 +98,7 @@ struct blx__vmm_call {
 	const struct blx__migration *migration; /* NULL, unless the call is part of a live one */
 	const char *paused; /* for status: the cause that is known; NULL: none is */
 	const char *stamp;  /* for host: that of the last result; NULL: none */
+	uint32_t pid;       /* for status: the process whose vCPUs are to be watched; 0: none */
 	const char *node;   /* this host; needed with vm */
 	bool is_survey; /* the guest runs: inspect only its storage, and accept no other disks */
 	uint64_t epoch;

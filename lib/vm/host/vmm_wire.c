@@ -85,10 +85,10 @@ static int add_migration(json_t *root, const struct blx__vmm_call *call, const c
 int blx__vmm_put_call(struct blx__buf *buf, const struct blx__vmm_call *call, const char *address,
 	struct blx__vmm_ports ports)
 {
-	json_t *root = json_pack("{s:s, s:s, s:I, s:I, s:s*, s:s*}", "verb",
+	json_t *root = json_pack("{s:s, s:s, s:I, s:I, s:s*, s:s*, s:I}", "verb",
 		blx__vmm_verb_name(call->verb), "name", call->name, "epoch",
 		(json_int_t)call->epoch, "timeout_ms", (json_int_t)call->timeout_ms, "paused",
-		call->paused, "stamp", call->stamp);
+		call->paused, "stamp", call->stamp, "pid", (json_int_t)call->pid);
 	bool is_whole = root != NULL && (call->vm == NULL || add_vm(root, call) == 0) &&
 			(call->migration == NULL || add_migration(root, call, address, ports) == 0);
 	BLX__CLEANUP_FREE char *text = is_whole ? blx__json_text(root, JSON_COMPACT) : NULL;
@@ -217,6 +217,7 @@ static void get_answer(const json_t *root, struct blx__vmm_result *result)
 	get_text(root, "address", result->address, sizeof result->address);
 	get_text(root, "process", result->process, sizeof result->process);
 	get_text(root, "paused", result->paused, sizeof result->paused);
+	result->is_down = json_is_true(json_object_get(root, "down"));
 	result->shutdown = json_is_true(json_object_get(root, "shutdown"));
 	result->unconfirmed = json_is_true(json_object_get(root, "unconfirmed"));
 	result->resumed = json_is_true(json_object_get(root, "resumed"));

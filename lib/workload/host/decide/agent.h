@@ -264,6 +264,7 @@ struct blx__agent_view {
 	const char *unready; /* why it is NotReady; NULL or empty: not known in this run */
 	bool is_in_grace;    /* the record may call that part of a start (readiness.h) */
 	const char *paused;  /* the detail for a guest that is paused; NULL: it is not */
+	bool is_guest_down;  /* that guest has halted or rebooted, so it cannot continue */
 	struct blx__reach reach;
 };
 

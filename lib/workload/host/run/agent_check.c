@@ -550,7 +550,8 @@ void blx__agent_check_observe(
 {
 	/* The restart of a paused guest would lose what it could not write. */
 	if ((entry->wish.check_digest != 0 || has_ports_to_inspect(entry)) &&
-		blx__agent_wish_is_to_run(&entry->wish) && view->paused == NULL) {
+		blx__agent_wish_is_to_run(&entry->wish) &&
+		(view->paused == NULL || view->is_guest_down)) {
 		observe_check(entry, tree, view);
 	} else {
 		blx__agent_check_end(entry);

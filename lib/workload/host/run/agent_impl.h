@@ -355,6 +355,7 @@ void blx__agent_fence_report(struct blx__agent_entry *entry, struct blx__service
 
 /* Call with each new record, and with each status before the entry takes it. */
 void blx__agent_outcome_take(struct blx__agent_entry *entry, const struct blx__service *service);
+void blx__agent_outcome_note_kill(struct blx__agent_entry *entry);
 void blx__agent_outcome_observe(struct blx__agent_entry *entry, const blx_unit_status *status);
 
 /* Returns whether a request is done although the host has nothing else to report. */

@@ -36,16 +36,23 @@ void blx__agent_outcome_take(struct blx__agent_entry *entry, const struct blx__s
 				!blx__service_has_outcome_due(service, false);
 }
 
-/* A main process that was killed before its unit began to stop has crashed. */
+void blx__agent_outcome_note_kill(struct blx__agent_entry *entry)
+{
+	entry->outcome.was_killed = true;
+	entry->outcome.has_told_kill = false;
+}
+
+/* A main process that was killed before its unit began to stop has crashed. For a guest, the
+ * SIGTERM after a timeout of ExecStop= is a kill already. */
 void blx__agent_outcome_observe(struct blx__agent_entry *entry, const blx_unit_status *status)
 {
 	bool was_stopping =
 		entry->status.active == BLX_UNIT_DEACTIVATING && entry->status.main_pid != 0;
 
 	if (strcmp(status->sub, "stop-sigkill") == 0 ||
-		(was_stopping && status->exit_signal == SIGKILL)) {
-		entry->outcome.was_killed = true;
-		entry->outcome.has_told_kill = false;
+		(was_stopping && status->exit_signal == SIGKILL) ||
+		(was_stopping && entry->wish.vm && strcmp(status->result, "timeout") == 0)) {
+		blx__agent_outcome_note_kill(entry);
 	}
 }
 
