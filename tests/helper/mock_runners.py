@@ -4,7 +4,8 @@
 
 A script stands for the hypervisor and its guest. The guest counts its boots in each writable volume
 and share, and appends "PATH COUNT HOST" to a ledger. So a guest that gets an empty or outdated volume
-repeats a count. Nothing answers at the hypervisor's socket.
+repeats a count. cloud-hypervisor and Firecracker continue as fake_vmm.py. Nothing answers at the others'
+sockets. The command lines are those of microvm.nix 71beea00; with --real, tests/machines gives them to the real programs.
 
     mock_runners.py STORE NAME HYPERVISOR [--volume IMAGE]... [--share SOURCE]... [--ledger FILE]
 """
@@ -13,6 +14,7 @@ import dataclasses
 import json
 import pathlib
 import shlex
+import shutil
 
 LINUX = ["qemu", "cloud-hypervisor", "firecracker", "crosvm", "kvmtool", "stratovirt", "alioth"]
 PROTOCOLS = {"qemu": ["9p", "virtiofs"], "cloud-hypervisor": ["virtiofs"], "firecracker": [],
@@ -20,7 +22,19 @@ PROTOCOLS = {"qemu": ["9p", "virtiofs"], "cloud-hypervisor": ["virtiofs"], "fire
              "alioth": ["virtiofs"], "vfkit": ["virtiofs"]}
 PROGRAMS = {"qemu": "qemu-system-x86_64", "kvmtool": "lkvm"}
 DISK, KERNEL, INITRD = (f"/nix/store/x-{name}" for name in ("store-disk.erofs", "linux/bzImage", "initrd"))
-CMDLINE = "console=ttyS0 reboot=t panic=-1 init=/nix/store/x-nixos-system/init"
+CMDLINES = {"firecracker": "console=ttyS0,115200 reboot=k panic=1 i8042.noaux i8042.nomux i8042.nopnp i8042.dumbkbd"}
+VIRTIOFSD = """#!/bin/sh
+: >"${1#--socket-path=}"
+exec sleep infinity
+"""
+# Like that of microvm.nix, it outlives each virtiofsd, and starts none again.
+SUPERVISORD = """#!/bin/sh
+rm -f SOCKETS
+for script in $(sed -n '/^.program:/,$s/^command=//p' "$2"); do "$script" & done
+for socket in SOCKETS; do until [ -e "$socket" ]; do sleep 0.1; done; done
+systemd-notify --ready
+exec sleep infinity
+"""
 
 
 @dataclasses.dataclass
@@ -52,8 +66,13 @@ class Machine:
     socket: bool = True
     extra_args: list = dataclasses.field(default_factory=list)
     extra_args_script: str = ""
-    facts: bool = False  # with the file that the guest's NixOS module writes
+    facts: bool = False  # with the file that the guest's NixOS module writes, and its changes for Firecracker
     ledger: str = "/dev/null"
+    append: str = "init=/nix/store/x-nixos-system/init"
+    is_real: bool = False  # the hypervisor and virtiofsd are those on PATH
+
+    def cmdline(self):
+        return f"{CMDLINES.get(self.hypervisor, 'console=ttyS0 reboot=t panic=-1')} {self.append}"
 
     def taps(self):
         return [(f"vm-{self.name}{i}", mac) for i, mac in enumerate(self.macs)]
@@ -72,10 +91,11 @@ def true(flag):
 
 def qemu(m, _):
     bus = "pci" if m.shares else "device"
-    args = ["-name", m.name, "-M", "microvm,accel=kvm:tcg,acpi=on", "-m", f"{m.memory}M", "-smp", m.vcpu,
+    args = ["-name", m.name, "-M", f"microvm,accel=kvm:tcg,acpi=on,pcie={on(m.shares)},pic=off,pit=off,rtc=on",
+            "-m", f"{m.memory}M", "-smp", m.vcpu,
             "-nodefaults", "-no-user-config", "-no-reboot", "-kernel", KERNEL, "-initrd", INITRD,
             "-chardev", "stdio,id=stdio,signal=off", "-device", f"virtio-rng-{bus}", "-serial", "chardev:stdio",
-            "-enable-kvm", "-cpu", "host,+x2apic,-sgx", "-device", "i8042", "-append", CMDLINE,
+            "-enable-kvm", "-cpu", "host,+x2apic,-sgx", "-device", "i8042", "-append", m.cmdline(),
             "-drive", f"id=store,format=raw,read-only=on,file={DISK},if=none,aio=io_uring",
             "-device", f"virtio-blk-{bus},drive=store", "-nographic", "-sandbox", "on"]
     args += ["-qmp", f"unix:{m.name}.sock,server,nowait"] * m.socket
@@ -100,7 +120,7 @@ def qemu(m, _):
 
 def cloud_hypervisor(m, _):
     args = ["--cpus", f"boot={m.vcpu}", "--watchdog", "--kernel", KERNEL, "--initramfs", INITRD,
-            "--cmdline", CMDLINE, "--seccomp", "true", "--memory", f"mergeable=on,shared=off,size={m.memory}M",
+            "--cmdline", m.cmdline(), "--seccomp", "true", "--memory", f"mergeable=on,shared=off,size={m.memory}M",
             "--platform", "", "--console", "null", "--serial", "tty"]
     args += ["--balloon", "free_page_reporting=on,size=0M"] * m.balloon
     args += ["--disk", f"path={DISK},readonly=on"]
@@ -112,19 +132,22 @@ def cloud_hypervisor(m, _):
 
 def firecracker(m, put):
     drives = [Volume(DISK, read_only=True), *m.volumes]
-    config = {"boot-source": {"kernel_image_path": KERNEL, "initrd_path": INITRD, "boot_args": CMDLINE},
+    config = {"boot-source": {"kernel_image_path": KERNEL, "initrd_path": INITRD, "boot_args": m.cmdline()},
               "machine-config": {"vcpu_count": m.vcpu, "mem_size_mib": m.memory, "smt": True},
-              "drives": [{"drive_id": v.image, "path_on_host": v.image, "is_root_device": False,
-                          "is_read_only": v.read_only, "io_engine": "Async"} for v in drives],
+              "drives": [{"drive_id": f"d{i}", "path_on_host": v.image, "is_root_device": False,
+                          "is_read_only": v.read_only, "io_engine": "Async"} for i, v in enumerate(drives)],
               "network-interfaces": [{"iface_id": tap, "host_dev_name": tap, "guest_mac": mac}
                                      for tap, mac in m.taps()],
               "vsock": None}
+    if m.facts:
+        config["boot-source"]["boot_args"] += " i8042.nopnp=0"
+        config["drives"] = [{**drive, "cache_type": "Writeback"} for drive in config["drives"]]
     return ["--config-file", put("firecracker.json", json.dumps(config, indent=2)),
             "--api-sock", f"{m.name}.sock", "--enable-pci"]
 
 
 def crosvm(m, _):
-    args = ["run", "-m", m.memory, "-c", m.vcpu, "--serial", "type=stdout,console=true,stdin=true", "-p", CMDLINE,
+    args = ["run", "-m", m.memory, "-c", m.vcpu, "--serial", "type=stdout,console=true,stdin=true", "-p", m.cmdline(),
             "--balloon-page-reporting" if m.balloon else "--no-balloon", "-r", DISK]
     args += ["-s", f"{m.name}.sock"] * m.socket
     for v in m.volumes:
@@ -139,7 +162,7 @@ def crosvm(m, _):
 
 def kvmtool(m, _):
     args = ["run", "--name", m.name, "-m", m.memory, "-c", m.vcpu, "--console", "serial", "--rng",
-            "-k", KERNEL, "-i", INITRD, "-p", CMDLINE, "-d", f"{DISK},ro"] + ["--balloon"] * m.balloon
+            "-k", KERNEL, "-i", INITRD, "-p", m.cmdline(), "-d", f"{DISK},ro"] + ["--balloon"] * m.balloon
     for v in m.volumes:
         args += ["-d", v.image + ",ro" * v.read_only]
     for s in m.shares:
@@ -151,7 +174,7 @@ def kvmtool(m, _):
 
 def stratovirt(m, _):
     args = ["-name", m.name, "-machine", "microvm", "-m", m.memory, "-smp", m.vcpu, "-kernel", KERNEL,
-            "-initrd", INITRD, "-append", CMDLINE, "-serial", "stdio",
+            "-initrd", INITRD, "-append", m.cmdline(), "-serial", "stdio",
             "-object", "rng-random,id=rng,filename=/dev/random", "-device", "virtio-rng-device,rng=rng,id=rng_dev",
             "-drive", f"id=store,format=raw,readonly=on,file={DISK},if=none,aio=io_uring,direct=false",
             "-device", "virtio-blk-device,drive=store,id=blk_store"]
@@ -170,7 +193,7 @@ def stratovirt(m, _):
 
 def alioth(m, _):
     args = ["run", "--memory", f"size={m.memory}M,backend=memfd", "--num-cpu", m.vcpu, "-k", KERNEL, "-i", INITRD,
-            "-c", CMDLINE, "--entropy", "--blk", f"path={DISK},readonly=true"]
+            "-c", m.cmdline(), "--entropy", "--blk", f"path={DISK},readonly=true"]
     for v in m.volumes:
         args += ["--blk", f"path={v.image},readOnly={true(v.read_only)}"]
     for s in m.shares:
@@ -190,9 +213,13 @@ def vfkit(m, _):
     return args
 
 
-def guest(m):
+def guest(m, put):
     files = [v.image for v in m.volumes if not v.read_only]
     files += [f"{s.source}/boots" for s in m.shares if not s.read_only and s.source != "/nix/store"]
+    rest = "sleep infinity"
+    if m.hypervisor == "firecracker" or (m.hypervisor == "cloud-hypervisor" and m.socket):
+        fake = put("fake_vmm.py", pathlib.Path(__file__).with_name("fake_vmm.py").read_text())
+        rest = f"{fake} {m.hypervisor} {m.name}.sock"
     return f"""#!/bin/bash
 for file in {shlex.join(files)}; do
 	count=0
@@ -200,17 +227,30 @@ for file in {shlex.join(files)}; do
 	printf '%d\\0' $((count + 1)) 1<>"$file" || exit
 	echo "$file $((count + 1)) $HOSTNAME" >>{shlex.quote(m.ledger)}
 done
-exec sleep infinity
+exec {rest}
 """
 
 
+def shutdown_script(m):
+    """Each asks once. Only that for cloud-hypervisor waits until the guest has shut down."""
+    curl = f"curl -s --unix-socket {m.name}.sock -X PUT http://localhost"
+    wait = 'while kill -0 "$MAINPID" 2>/dev/null; do sleep 0.5; done'
+    return "#!/bin/sh\n" + {
+        "cloud-hypervisor": f"{curl}/api/v1/vm.power-button\n{wait}\n",
+        "firecracker": f"""{curl}/actions -d '{{ "action_type": "SendCtrlAltDel" }}'\n""",
+    }.get(m.hypervisor, "" if m.is_real else '[ -z "$MAINPID" ] || kill "$MAINPID"\n')
+
+
 def run_script(m, put):
-    program = put(f"bin/{PROGRAMS.get(m.hypervisor, m.hypervisor)}", guest(m))
+    name = PROGRAMS.get(m.hypervisor, m.hypervisor)
+    program = shutil.which(name) if m.is_real else put(f"bin/{name}", guest(m, put))
     words = [program, *globals()[m.hypervisor.replace("-", "_")](m, put), *m.extra_args]
     if m.hypervisor == "stratovirt":
         words.insert(0, put("bin/unbuffer", '#!/bin/sh\nexec "$@"\n'))
     creation = "".join(f"if [ ! -e '{v.image}' ]; then\n  touch '{v.image}'\n  truncate -s 8M '{v.image}'\nfi\n"
                        for v in m.volumes if v.auto_create)
+    if m.hypervisor in ("cloud-hypervisor", "firecracker"):  # neither starts if its socket exists
+        creation = f"rm -f '{m.name}.sock'\n{creation}"
     extra = f"$({m.extra_args_script})\n" if m.extra_args_script else ""
     return (f"#!/bin/bash\nset -eou pipefail\n\n{creation}\nruntime_args={extra}\n\n"
             f'exec -a "microvm@{m.name}" {shlex.join(map(str, words))} ${{runtime_args:-}}\n')
@@ -218,11 +258,14 @@ def run_script(m, put):
 
 def virtiofsd_script(m, shares, put):
     config = "[eventlistener:notify]\ncommand=/nix/store/x-supervisord-event-handler\n"
+    program = "virtiofsd" if m.is_real else put("virtiofsd", VIRTIOFSD)
     for s in shares:
-        script = put(f"virtiofsd-{s.tag}", f"#!/bin/sh\nexec virtiofsd \\\n  --socket-path={m.socket_of(s)} \\\n"
+        script = put(f"virtiofsd-{s.tag}", f"#!/bin/sh\nexec {program} \\\n  --socket-path={m.socket_of(s)} \\\n"
                      f"  --shared-dir={shlex.quote(s.source)} \\\n  {'--readonly' * s.read_only} \\\n\n")
         config += f"\n[program:virtiofsd-{s.tag}]\ncommand={script}\nstderr_syslog=true\n"
-    return f'#!/bin/sh\nexec supervisord --configuration {put("supervisord.conf", config)} "$@"\n'
+    sockets = shlex.join(map(m.socket_of, shares))
+    supervisord = put("supervisord", SUPERVISORD.replace("SOCKETS", sockets))
+    return f'#!/bin/sh\nexec {supervisord} --configuration {put("supervisord.conf", config)} "$@"\n'
 
 
 def facts(m):
@@ -248,7 +291,7 @@ def write(store, m, version="aaaa"):
     scripts = {"microvm-run": run_script(m, put)}
     files = {"hypervisor": m.hypervisor, "tap-flags": "vnet_hdr"}
     if m.socket and m.hypervisor not in ("kvmtool", "stratovirt", "alioth"):
-        scripts["microvm-shutdown"] = '#!/bin/sh\n[ -z "$MAINPID" ] || kill "$MAINPID"\n'
+        scripts["microvm-shutdown"] = shutdown_script(m)
     if m.hypervisor == "kvmtool" or (m.socket and m.hypervisor in ("qemu", "cloud-hypervisor", "crosvm")):
         scripts["microvm-balloon"] = '#!/bin/sh\necho "$1" >>balloon.log\n'
     if m.macs:
@@ -274,15 +317,18 @@ def main():
         parser.add_argument(name)
     for name in "--volume", "--share", "--mac", "--extra-arg":
         parser.add_argument(name, action="append", default=[])
-    for name in "--facts", "--balloon", "--no-socket":
+    for name in "--facts", "--balloon", "--no-socket", "--real":
         parser.add_argument(name, action="store_true")
     parser.add_argument("--ledger", default="/dev/null")
+    parser.add_argument("--memory", type=int, default=Machine.memory)
+    parser.add_argument("--append", default=Machine.append)
     parser.add_argument("--version", default="aaaa", help="stands for the hash of the store path")
     args = parser.parse_args()
-    shares = [Share(source, PROTOCOLS[args.hypervisor][0], f"data{i}") for i, source in enumerate(args.share)]
+    shares = [Share(source, PROTOCOLS[args.hypervisor][-1], f"data{i}") for i, source in enumerate(args.share)]
     print(write(args.store, Machine(
         args.name, args.hypervisor, [Volume(image) for image in args.volume], shares, args.mac, balloon=args.balloon,
-        socket=not args.no_socket, extra_args=args.extra_arg, facts=args.facts, ledger=args.ledger), args.version))
+        socket=not args.no_socket, extra_args=args.extra_arg, facts=args.facts, ledger=args.ledger,
+        memory=args.memory, append=args.append, is_real=args.real), args.version))
 
 
 if __name__ == "__main__":

@@ -38,8 +38,8 @@ class Root(Bench):
             f"bin/{name}": f"#!/bin/sh\necho {name}\n"
             for name in ("tap-up", "tap-down", "macvtap-down", "pci-setup")})
 
-    def step(self, setting, code=0):
-        line = settings("microvm@.service")[setting].lstrip("+").replace("$$", "$").replace("%%", "%")
+    def step(self, setting, code=0, unit="microvm@.service"):
+        line = settings(unit)[setting].lstrip("+").replace("$$", "$").replace("%%", "%")
         done = subprocess.run(line.replace("/usr/sbin/blixard-helper", '"$BLIXARD_HELPER"'),
                               shell=True, cwd=self.vm, capture_output=True, text=True)
         self.assertEqual(done.returncode, code, done.stderr)
@@ -56,6 +56,12 @@ class Root(Bench):
         self.link("current", self.runner("next"))
         self.assertEqual(self.step("ExecStopPost"), ["tap-down", "macvtap-down"])
         self.assertEqual(self.step("ExecStopPost"), [])
+
+    def test_serves_shares_only_by_a_program_that_root_owns(self):
+        self.runner("web/runner-1", {"bin/virtiofsd-run": "#!/bin/sh\necho served\n"})
+        self.assertEqual(self.step("ExecStart", unit="microvm-virtiofsd@.service"), ["served"])
+        (self.made / "bin/virtiofsd-run").chmod(0o775)
+        self.assertEqual(self.step("ExecStart", 1, unit="microvm-virtiofsd@.service"), [])
 
     def test_a_program_that_fails_ends_the_start(self):
         (self.made / "bin/tap-up").write_text("#!/bin/sh\nexit 1\n")
