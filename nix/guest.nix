@@ -11,6 +11,7 @@ let
   host = vm.vmHostPackages;
   isEnabled = cfg.enable && vm.guest.enable;
   isQemu = isEnabled && vm.hypervisor == "qemu";
+  isFirecracker = isEnabled && vm.hypervisor == "firecracker";
   hasConsole = isQemu && cfg.console;
   hasAddresses = isQemu && cfg.addresses && vm.interfaces != [ ];
 
@@ -32,7 +33,20 @@ let
   ownArgs = builtins.filter (arg: !(hasConsole && builtins.elem arg consoleArgs))
     (vm.${vm.hypervisor}.extraArgs or [ ]);
   hasOwnScript = builtins.any (script: script != null) options.microvm.extraArgsScript.definitions;
-  hasOwnDrives = vm.hypervisor == "firecracker" && vm.firecracker.extraConfig ? drives;
+  hasOwnDrives = isFirecracker && vm.firecracker.extraConfig.drives or drives != drives;
+
+  # Those of microvm.nix, but with a cache that passes the guest's flushes on. Firecracker's default
+  # drops them, so a power failure of the host would lose what the guest has synced.
+  driveOf = id: path: readOnly: {
+    drive_id = id;
+    path_on_host = path;
+    is_root_device = false;
+    is_read_only = readOnly;
+    io_engine = vm.firecracker.driveIoEngine;
+    cache_type = "Writeback";
+  };
+  drives = [ (driveOf "store" "${vm.storeDisk}" true) ]
+    ++ map (volume: driveOf volume.image volume.image volume.readOnly) vm.volumes;
 
   # With hotplugged memory, microvm.nix gives cloud-hypervisor hotplugMem in place of mem.
   baseMemory =
@@ -106,6 +120,10 @@ in
         ++ [ "${incoming}" ] ++ lib.optional hasAddresses "${passAddresses}");
   };
 
+  options.microvm.firecracker.extraConfig = lib.mkOption {
+    apply = own: if isFirecracker then { inherit drives; } // own else own;
+  };
+
   config = lib.mkMerge [
     (lib.mkIf isEnabled {
       microvm.declaredRunner = lib.mkDefault (vm.runner.${vm.hypervisor}.overrideAttrs (old: {
@@ -118,6 +136,11 @@ in
 
     (lib.mkIf isQemu {
       microvm.binScripts.blixard-incoming = "exec ${incoming}";
+    })
+
+    # With the i8042.nopnp of microvm.nix, a kernel with ACPI finds no keyboard, and misses ctrl-alt-del.
+    (lib.mkIf isFirecracker {
+      microvm.kernelParams = [ "i8042.nopnp=0" ];
     })
 
     (lib.mkIf hasConsole {

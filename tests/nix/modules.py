@@ -62,6 +62,10 @@ class Host(unittest.TestCase):
         self.assertEqual(self.host("systemd/services/microvm@/serviceConfig/ExecStartPre", microvms={"enable": True}),
                          ["/blixard/sbin/blixard-helper check"])
 
+    def test_the_helper_replaces_the_stop_command_of_microvm_nix(self):
+        self.assertEqual(self.host("systemd/services/microvm@/serviceConfig/ExecStop", microvms={"enable": True}),
+                         {"forced": "/blixard/sbin/blixard-helper stop"})
+
     def test_the_firewall_lets_migrations_in(self):
         ranges = "networking/firewall/allowedTCPPortRanges"
         both = {"openFirewall": True, "microvms": {"enable": True}}
@@ -128,7 +132,7 @@ class Guest(unittest.TestCase):
             "guest": {"enable": True}, "hypervisor": "qemu", "vcpu": 2, "mem": 512, "hotplugMem": 0,
             "balloon": False, "socket": "web.sock", "vsock": {"cid": None}, "volumes": [],
             "shares": [], "devices": [], "interfaces": [{"id": "vm-a", "type": "tap", "mac": MAC}],
-            "firecracker": {"extraConfig": {}}, **microvm}}, path)[0]
+            "storeDisk": "/store.img", "firecracker": {"extraConfig": {}, "driveIoEngine": "Async"}, **microvm}}, path)[0]
 
     def facts(self, **microvm):
         command = self.guest("defined/microvm/declaredRunner/buildCommand", **microvm)
@@ -160,6 +164,15 @@ class Guest(unittest.TestCase):
                         {"hypervisor": "crosvm", "crosvm": {"extraArgs": ["--block", "a"]}},
                         {"hypervisor": "firecracker", "firecracker": {"extraConfig": {"drives": []}}}]:
             self.assertFalse(self.facts(**microvm)["complete"], microvm)
+
+    def test_firecracker_gets_a_keyboard_and_drives_that_flush(self):
+        microvm = {"hypervisor": "firecracker", "volumes": [{"image": "a", "autoCreate": False, "readOnly": False}]}
+        drives = self.guest("config/microvm/firecracker/extraConfig/drives", **microvm)
+
+        self.assertEqual([(drive["path_on_host"], drive["is_read_only"], drive["cache_type"]) for drive in drives],
+                         [("/store.img", True, "Writeback"), ("a", False, "Writeback")])
+        self.assertEqual(self.guest("defined/microvm/kernelParams", **microvm), ["i8042.nopnp=0"])
+        self.assertTrue(self.facts(**microvm)["complete"])
 
     def test_qemu_gets_a_console_migration_and_addresses(self):
         self.assertEqual(self.facts()["abilities"],
