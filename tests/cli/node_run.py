@@ -10,6 +10,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import time
 
 BLIXARD = sys.argv[1]
 # Far above what is needed: it only ends a test that would hang.
@@ -83,6 +84,21 @@ def ready_then_stopping(directory):
     member.told_until("STOPPING=1")
     log = member.end_well()
     assert "member n1 ready" in log, log
+
+
+def low_priority_snapshots(directory):
+    """the thread that writes snapshots has a lower priority"""
+    found(directory)
+    member = Member(directory)
+    member.told_until("READY=1")
+    tasks = "/proc/%d/task" % member.process.pid
+    lower = min(os.nice(0) + 5, 19)
+    deadline = time.monotonic() + PATIENCE_S
+    while lower not in [os.getpriority(os.PRIO_PROCESS, int(task)) for task in os.listdir(tasks)]:
+        assert time.monotonic() < deadline, "all threads have the same priority"
+        time.sleep(0.01)  # between two polls
+    member.process.send_signal(signal.SIGTERM)
+    member.end_well()
 
 
 def abstract_name_and_interrupt(directory):
@@ -207,7 +223,8 @@ def missing_program(directory):
 def main():
     failed = 0
     for test in (ready_then_stopping, abstract_name_and_interrupt, watchdog, no_watchdog,
-                 not_ready, log_lines, late_disk, foreign_address, missing_program):
+                 not_ready, log_lines, late_disk, foreign_address, missing_program,
+                 low_priority_snapshots):
         directory = tempfile.mkdtemp(prefix="blx-")
         try:
             test(directory)

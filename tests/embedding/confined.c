@@ -63,7 +63,7 @@ static void allow_only(char *numbers)
 static void the_documented_calls_are_enough(void)
 {
 	OK(mkdir("n2", 0700));
-	CHECK(chown("n2", NOBODY, NOBODY) == 0 || geteuid() != 0);
+	CHECK(geteuid() != 0 || chown("n2", NOBODY, NOBODY) == 0);
 	allow_only(getenv("BLX_CALLS"));
 	live_whole_life("localhost");
 }

@@ -5,9 +5,6 @@
 #include "support/port.h"
 
 #include <blixard/blixard-ops.h>
-#include <dirent.h>
-#include <fcntl.h>
-#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -90,24 +87,23 @@ static void a_member_restarts_beside_the_child_of_its_crashed_host(void)
 	serve();
 }
 
-/* Counts the sockets, and the files of the members "n1" to "n3". */
+/* Counts the sockets, and the files of the members "n1" to "n3". It allocates nothing, because a
+ * sanitizer's allocator may be locked in a child. */
 static int count_held(void)
 {
-	DIR *dir = opendir("/proc/self/fd");
-	const struct dirent *entry;
 	int count = 0;
 
-	CHECK(dir != NULL);
-	while ((entry = readdir(dir)) != NULL) {
+	for (int fd = 0; fd < 256; fd++) {
 		char target[256] = "";
+		char path[32];
 
-		if (readlinkat(dirfd(dir), entry->d_name, target, sizeof target - 1) > 0) {
+		snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+		if (readlink(path, target, sizeof target - 1) > 0) {
 			count += strncmp(target, "socket:", 7) == 0 ||
 				 strstr(target, "/n1") != NULL || strstr(target, "/n2") != NULL ||
 				 strstr(target, "/n3") != NULL;
 		}
 	}
-	closedir(dir);
 	return count;
 }
 
@@ -197,7 +193,8 @@ static void a_daemonized_child_creates_the_member_again(void)
 	CHECK(has_succeeded(pid));
 	OK(close(lifeline[1]));
 	OK(close(done[1]));
-	CHECK(read(done[0], &byte, 1) == 1 && read(done[0], &byte, 1) == 0);
+	CHECK(read(done[0], &byte, 1) == 1);
+	CHECK(read(done[0], &byte, 1) == 0); /* the daemon has ended */
 }
 
 const struct host_case fork_cases[] = {

@@ -12,11 +12,12 @@ foreach name : ['closed-stdio', 'fork-exit', 'fork-stay', 'uv-pool', 'few-descri
     'sqlite-failing-extension', 'settings', 'drop-root', 'drop-root-idle', 'drop-root-early',
     'drop-root-chown', 'drop-root-log', 'blocked-loop', 'blocked-threadless', 'lease-races',
     'chroot-before', 'chroot-after', 'chroot-denied', 'drop-root-again', 'drop-root-no-chown',
-    'closed-parent', 'shared-uid', 'fork-crash', 'fork-connections', 'fork-daemon']
+    'closed-parent', 'fork-crash', 'fork-connections', 'fork-daemon']
   test('embedding-' + name, embedding_exe, args: [name], suite: 'embedding', timeout: 120)
 endforeach
-# The sanitizers make system calls of their own.
+# The sanitizers make system calls of their own, and their threads prevent a new user namespace.
 if get_option('b_sanitize') == 'none'
+  test('embedding-shared-uid', embedding_exe, args: ['shared-uid'], suite: 'embedding', timeout: 120)
   test('embedding-filter', find_program('filter.py'),
     args: [files('../../docs/embed/confinement.md'), embedding_exe], suite: 'embedding', timeout: 120)
 endif

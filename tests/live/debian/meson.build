@@ -32,7 +32,7 @@ if import('fs').is_dir(meson.project_source_root() / 'build-tools' / 'debian')
   # Redis cannot load a library that needs a sanitizer's runtime.
   if with_examples and get_option('b_sanitize') == 'none'
     test('live-redis', find_program('redis.sh'), args: [redis_module], env: debian_env,
-      depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 400)
+      depends: [blixard_exe, agentd_exe], suite: ['live', 'all'], timeout: 400)
   endif
   foreach daemon : ['nginx', 'haproxy', 'notify']
     test('live-rejections-' + daemon, find_program('rejections.sh'), args: daemon, env: fresh_env,

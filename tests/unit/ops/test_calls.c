@@ -582,6 +582,43 @@ Test(calls, an_import_counts_each_value_that_loses_its_expiry_once)
 	blx_import_free(values);
 }
 
+Test(calls, an_import_counts_more_expiring_values_than_one_query_returns)
+{
+	enum { COUNT = 17000, BATCH = 1000 };
+	static char text[COUNT * 40];
+	blx_import_status status = BLX_IMPORT_STATUS_INIT;
+	blx_write_opts opts = {.size = sizeof opts, .timeout_ms = ONE_LONG_MS};
+	blx_txn *conditions = NULL;
+	blx_import *values = NULL;
+	size_t len = 0;
+
+	cr_assert_eq(blx_txn_create(&conditions), 0);
+	cr_assert_eq(blx_txn_if_absent(conditions, "/never"), 0);
+	for (int first = 0; first < COUNT; first += BATCH) {
+		blx_txn *txn = NULL;
+
+		cr_assert_eq(blx_txn_create(&txn), 0);
+		for (int i = first; i < first + BATCH; i++) {
+			char path[16];
+
+			(void)snprintf(path, sizeof path, "/s/%d", i);
+			(void)blx_txn_put_while(txn, path, "", 0, conditions);
+			len += (size_t)sprintf(
+				text + len, "{\"path\":\"%s\",\"value\":\"1\"}\n", path);
+		}
+		cr_assert_eq(blx_txn_commit(one.client, txn, &opts, NULL, &error), 0);
+		blx_txn_free(txn);
+	}
+	blx_txn_free(conditions);
+	cr_assert_eq(blx_import_create(text, len, NULL, &values, &error), 0);
+	while (status.written < COUNT) {
+		cr_assert_eq(blx_import_write(one.client, values, ONE_LONG_MS, &error), 0);
+		cr_assert_eq(blx_import_status_get(values, &status, &error), 0);
+	}
+	cr_assert_eq(status.leased, COUNT);
+	blx_import_free(values);
+}
+
 Test(calls, a_replayed_value_outlives_the_lease_of_the_value_before)
 {
 	static const char text[] = "{\"path\":\"/web\",\"value\":\"new\",\"source_revision\":0}";
