@@ -154,17 +154,11 @@ static int serve(blx_http *http, const char *key_file, blx_error *error)
 	fd = blx__http_listen(http->address, http->key != NULL, &why);
 	if (fd >= 0) {
 		http->is_listening = true;
-		errno = 0;
 		http->daemon = daemon_start(http, fd);
 	}
 	if (http->daemon != NULL) {
 		http->fd = fd;
 		blx__unshared_add(fd);
-	}
-	if (fd >= 0 && http->daemon == NULL && errno == ELIBACC) { /* microhttpd_lazy.c */
-		(void)close(fd);
-		return blx__error_set(error, BLX_ENOSYS,
-			"http %s: this host cannot load libmicrohttpd; install it", http->address);
 	}
 	if (http->daemon == NULL) {
 		return blx__error_set(error, fd == HTTP_LISTEN_FAILED ? BLX_ECONNECT : BLX_EINVAL,
@@ -181,6 +175,10 @@ int blx_http_start(
 	int rv;
 
 	BLX__ENTER(error);
+	if (MHD_get_version() == NULL) { /* microhttpd_lazy.c */
+		return blx__error_set(
+			error, BLX_ENOSYS, "http: this host cannot load libmicrohttpd; install it");
+	}
 	if (BLX__OPTS(&how, opts, BLX_HTTP_OPTS_INIT, error) != 0) {
 		return BLX_EINVAL;
 	}

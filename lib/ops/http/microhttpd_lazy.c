@@ -7,7 +7,6 @@
 #include "core/base/assert.h"
 #include "core/base/lazy_library.h"
 
-#include <errno.h>
 #include <microhttpd.h>
 #include <pthread.h>
 #include <stdarg.h>
@@ -16,6 +15,7 @@
 #define SONAME "libmicrohttpd.so.12"
 
 #define FUNCTIONS(F)                                                                               \
+	F(get_version)                                                                             \
 	F(start_daemon_va)                                                                         \
 	F(stop_daemon)                                                                             \
 	F(get_connection_values_n)                                                                 \
@@ -58,17 +58,20 @@ static bool load(void)
 	return is_loaded;
 }
 
-/* Sets errno to ELIBACC if the library cannot be loaded. */
+/* Loads the library, so call it first. NULL: the library cannot be loaded. */
+const char *MHD_get_version(void)
+{
+	return load() ? mhd.get_version() : NULL;
+}
+
 struct MHD_Daemon *MHD_start_daemon(unsigned int flags, uint16_t port, MHD_AcceptPolicyCallback apc,
 	void *apc_cls, MHD_AccessHandlerCallback dh, void *dh_cls, ...)
 {
 	struct MHD_Daemon *daemon;
 	va_list options;
 
-	if (!load()) {
-		errno = ELIBACC;
-		return NULL;
-	}
+	PRE(mhd.is_loaded);
+
 	va_start(options, dh_cls);
 	daemon = mhd.start_daemon_va(flags, port, apc, apc_cls, dh, dh_cls, options);
 	va_end(options);
