@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Backups on a schedule, and the recovery of one group of shards.
+ * Backups on a schedule, what a restore must know first, and the recovery of one group of shards.
  *
  * On a schedule, a member saves a backup like blx_snapshot_save(), verifies the file,
  * removes the oldest ones, and runs a command that ships the new one. It repeats what has failed.
@@ -51,6 +51,31 @@ BLX_API void blx_backup_opts_init(blx_backup_opts *opts);
  */
 BLX_API int blx_node_schedule_backups(
 	blx_node *node, const blx_backup_opts *opts, blx_error *error);
+
+/*
+ * A flag of blx_cluster_recover(): *ret_plan is JSON, which has the plan for people and these facts
+ * of the source. Later versions may add fields.
+ *
+ *	{"plan": "...", "cluster_id": "...", "index": 71, "lacks_data": false, "nodes": ["n1"],
+ *	 "secret_key": "...", "secrets": {"app/db": "..."}}
+ *
+ * lacks_data: the recovery needs accept_loss. secret_key is the cluster's public key, or null, and
+ * secrets has the public key that each secret is encrypted for.
+ */
+#define BLX_RECOVER_JSON 512
+
+/*
+ * Finds out which voters of a member's cluster run, also if that member is stopped or damaged. It
+ * takes the voters from the log in data_dir, and connects to each. A voter runs if it answers with
+ * the key that the log has for it, so a member of another cluster at its address does not count.
+ * Changes nothing, and blocks for at most timeout_ms for each voter; 0 means 2 s.
+ *
+ * *ret_json is {"voters": ["n1", "n2", "n3"], "running": ["n3"]}; free it with blx_free(). There
+ * are no voters if the log names none. BLX_ENOENT: the directory has no member. BLX_ECORRUPT:
+ * neither its identity nor its log can be read.
+ */
+BLX_API int blx_cluster_probe(
+	const char *data_dir, uint32_t timeout_ms, char **ret_json, blx_error *error);
 
 /*
  * Recovers one group of shards that has lost its majority for good, while the other groups run:

@@ -557,7 +557,7 @@ typedef struct blx_recover_opts {
 	size_t members_count;
 	int confirmed;  /* 0: only describe the plan */
 	uint32_t flags; /* as for blx_cluster_init(); likewise the pins of members. Also
-			 * BLX_RECOVER_SKIP_DAMAGE */
+			 * BLX_RECOVER_SKIP_DAMAGE, and BLX_RECOVER_JSON of backup.h */
 	/* Further sources: the directories of other stopped members. Each group is taken from
 	 * the directory with its newest log. Beside directories, one snapshot file may be
 	 * given. It supplies only the slots of shards that no directory has. */

@@ -130,9 +130,15 @@ static void send_call(struct join *join)
 
 static void on_open(struct blx__conn *conn, const struct blx__hello *peer, void *data)
 {
+	struct join *join = data;
+
 	(void)conn;
-	(void)peer;
-	send_call(data);
+	if (join->opts->ret_hello != NULL) {
+		*join->opts->ret_hello = *peer;
+		join_end(join, 0);
+	} else {
+		send_call(join);
+	}
 }
 
 static int answer_read(struct join *join, const struct blx__frame *frame)

@@ -9,6 +9,7 @@
 #include "core/base/buf.h"
 #include "core/base/error.h"
 #include "core/os/tls/keys.h"
+#include "core/rpc/hello.h"
 #include "store/request/invite.h"
 
 #include <stdbool.h>
@@ -22,6 +23,8 @@ struct blx__join_opts {
 	const char *pair;               /* request/pair.h; NULL: this process joins itself */
 	bool is_made;                   /* report that the data directory is complete */
 	uint32_t timeout_ms;
+	/* Not NULL: use no token, and end with the hello of the member, which is stored here. */
+	struct blx__hello *ret_hello;
 };
 
 /*

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Operations without a running member: snapshot files, recovery. */
+#include <blixard/backup.h>
 #include <blixard/node.h>
 
 #include "core/base/buf.h"
@@ -10,6 +11,7 @@
 #include "core/base/opts.h"
 #include "cluster/embed/founders.h"
 #include "cluster/offline/cut_off.h"
+#include "cluster/offline/facts.h"
 #include "cluster/offline/found.h"
 #include "cluster/net/identity.h"
 #include "cluster/offline/chores.h"
@@ -262,7 +264,6 @@ static bool is_plain(const struct recovery *recovery)
 
 static void say_plan(const struct recovery *recovery, struct blx__buf *buf)
 {
-	const blx_recover_opts *opts = recovery->opts;
 	const struct blx__image_meta *meta = blx__image_meta(recovery->image);
 	char id[BLX__CLUSTER_ID_TEXT];
 	size_t i;
@@ -305,6 +306,12 @@ static void say_plan(const struct recovery *recovery, struct blx__buf *buf)
 			BLX__SALVAGE_KEY);
 		blx__chores_say(recovery->image, &recovery->found, buf);
 	}
+}
+
+static void say_directory(const struct recovery *recovery, struct blx__buf *buf)
+{
+	const blx_recover_opts *opts = recovery->opts;
+
 	blx__say(buf, "%s: %s, for member %s\n",
 		opts->confirmed ? "made" : "would make, once it is confirmed", opts->data_dir,
 		opts->name);
@@ -322,17 +329,26 @@ static void say_plan(const struct recovery *recovery, struct blx__buf *buf)
 
 static int recovery_plan(const struct recovery *recovery, char **ret_plan, blx_error *error)
 {
+	bool is_json = (recovery->opts->flags & BLX_RECOVER_JSON) != 0;
 	struct blx__buf buf;
+	char *plan = NULL;
 	size_t len;
 
 	blx__buf_init(&buf);
 	say_plan(recovery, &buf);
+	if (!is_json) {
+		say_directory(recovery, &buf);
+	}
 	blx__put_u8(&buf, 0);
-	if (!blx__buf_ok(&buf)) {
-		blx__buf_finish(&buf);
+	if (blx__buf_ok(&buf)) {
+		plan = is_json ? blx__facts_text(recovery->sources, (const char *)buf.data)
+			       : (char *)blx__buf_take(&buf, &len);
+	}
+	blx__buf_finish(&buf);
+	if (plan == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "recover: out of memory");
 	}
-	*ret_plan = (char *)blx__buf_take(&buf, &len);
+	*ret_plan = plan;
 	return 0;
 }
 
@@ -401,7 +417,8 @@ int blx_cluster_recover(const blx_recover_opts *user_opts, char **ret_plan, blx_
 		return blx__error_set(
 			error, BLX_EINVAL, "recover: opts.from and ret_plan must not be NULL");
 	}
-	rv = blx__flags_check(opts.flags, BLX_NODE_INSECURE_TRANSPORT | BLX_RECOVER_SKIP_DAMAGE,
+	rv = blx__flags_check(opts.flags,
+		BLX_NODE_INSECURE_TRANSPORT | BLX_RECOVER_SKIP_DAMAGE | BLX_RECOVER_JSON,
 		"blx_recover_opts", BLX_OUTCOME_NONE, error);
 	if (rv == 0) {
 		rv = blx__founders_of(opts.members, opts.members_count, recovery.founders, error);

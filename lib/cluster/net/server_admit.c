@@ -23,7 +23,8 @@ void blx__server_plain_hello(const struct blx__server_opts *opts, struct blx__he
 	*ret_hello = (struct blx__hello){.major = BLX__HELLO_MAJOR,
 		.minor = BLX__HELLO_MINOR,
 		.role = BLX__ROLE_CLIENT, /* a role without an id */
-		.format = blx__format()};
+		.format = blx__format(),
+		.features = opts->env->net->has_key ? BLX__FEATURE_ENCRYPTS : 0};
 	(void)snprintf(ret_hello->name, sizeof ret_hello->name, "%s", opts->identity->name);
 }
 
