@@ -32,7 +32,7 @@ static const struct {
 	{"cluster", "add", "token create --name NAME"}, {"cluster", "health", "health"},
 	{"lease", "keep-alive",
 		"lease keep ID\", repeated within the time to live, or \"blixard lock"},
-	{"lease", "rm", "lease revoke ID"}, {"snapshot", "restore", "recover --from FILE"},
+	{"lease", "rm", "lease revoke ID"}, {"snapshot", "restore", "setup --restore FILE"},
 	{"snapshot", "status", "snapshot inspect FILE"}, {"svc", "add", "svc define NAME"},
 	{"svc", "move", "svc migrate NAME"}, {"vm", "add", "vm define NAME"},
 	{"vm", "move", "vm migrate NAME"}, {"deploy", "logs", "logs NAME"},

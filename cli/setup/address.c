@@ -186,6 +186,10 @@ static void check_address(struct setup *setup)
 	struct endpoint endpoint = endpoint_of(setup, address);
 	int why = endpoint.len > 0 ? bind_error(&endpoint, SOCK_STREAM) : 0;
 
+	/* The member that is replaced may have it. */
+	if (why == EADDRINUSE && setup->replaces && unit_main_pid(setup, SETUP_UNIT) != 0) {
+		why = 0;
+	}
 	REFUSE_IF(setup->ctx, endpoint.len == 0,
 		"address \"%s\": must be HOST or HOST:PORT, with an IP address or a name that "
 		"resolves",
@@ -238,7 +242,7 @@ void address_choose(struct setup *setup)
 	const char *name = opt_text(&ctx->args, OPT_NAME);
 	const char *address = opt_text(&ctx->args, OPT_ADDRESS);
 
-	if (setup->had_member) {
+	if (setup->had_member && !setup->replaces) {
 		REFUSE_IF(ctx, name != NULL && !setup_is(name, setup->name),
 			"this host is the member %s already; another name takes \"blixard setup "
 			"--undo\" first",
@@ -251,6 +255,9 @@ void address_choose(struct setup *setup)
 		warn_if_temporary(setup);
 		return;
 	}
+	/* A new member takes those of the member that it replaces. */
+	name = name == NULL && setup->name[0] != '\0' ? setup->name : name;
+	address = address == NULL && setup->address[0] != '\0' ? setup->address : address;
 	setup->name = name != NULL ? name : name_of_host(setup);
 	REFUSE_IF(ctx, !name_is_plain(setup->name),
 		"name \"%s\": must be 1 to 63 of a-z A-Z 0-9 - _ .; give another with --name",

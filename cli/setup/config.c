@@ -93,10 +93,13 @@ void config_choose_services(struct setup *setup)
 	} else {
 		/* A member that was set up by hand without services stays so, unless it is asked.
 		 */
-		bool was_voter = setup->had_member && unit_is_enabled(SETUP_UNIT) &&
-				 access(LIST_INSTALLED, F_OK) != 0 &&
-				 setup->invitation.token == NULL &&
-				 !opt_flag(args, OPT_TRUST_CLUSTER);
+		bool was_voter =
+			setup->had_member && access(LIST_INSTALLED, F_OK) != 0 &&
+			!opt_flag(args, OPT_TRUST_CLUSTER) &&
+			(opt_flag(args, OPT_REPLACE) ? !opt_flag(args, OPT_COPY_LIST)
+						     : unit_is_enabled(SETUP_UNIT) &&
+							       setup->invitation.token == NULL &&
+							       !setup->restores);
 
 		setup->runs_services = !only_votes && !was_voter;
 	}
@@ -156,6 +159,10 @@ static void ensure_page(struct setup *setup)
 	const char *tokens = config_get(setup, "http-tokens");
 
 	if (config_get(setup, "http") == NULL) {
+		if (blx_http_start(NULL, NULL, NULL, setup->ctx->error) == BLX_ENOSYS) {
+			setup_note(setup, "The web page is off (%s).", setup->ctx->error->message);
+			return;
+		}
 		if (address_is_taken(setup, PAGE_ADDRESS, SOCK_STREAM)) {
 			setup_note(setup,
 				"Another program has " PAGE_ADDRESS ", so the web page is "

@@ -166,8 +166,14 @@ static const char *ensure_server(struct setup *setup, bool has_resolved)
 void dns_ensure(struct setup *setup)
 {
 	bool has_resolved = uses_resolved(setup);
-	const char *address = ensure_server(setup, has_resolved);
+	const char *address;
 
+	if (blx_dns_start(NULL, NULL, NULL, setup->ctx->error) == BLX_ENOSYS) {
+		setup_note(setup, "Names of services do NOT resolve here (%s).",
+			setup->ctx->error->message);
+		return;
+	}
+	address = ensure_server(setup, has_resolved);
 	if (address == NULL) {
 		setup_note(setup,
 			"Names of services do NOT resolve here: another program has " HIGH_ADDRESS

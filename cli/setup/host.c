@@ -8,8 +8,12 @@
 #include <sys/file.h>
 #include <sys/wait.h>
 
-#define LOCK_FILE "/run/blixard-setup.lock"
-#define LINE_SIZE 1024
+#define LOCK_FILE   "/run/blixard-setup.lock"
+#define LINE_SIZE   1024
+#define OUTPUT_SIZE 8192
+#define ERROR_LINE  "\nblixard: "
+/* A unit that systemd has restarted so often will not come up by itself. */
+#define RESTARTS_MAX 5
 
 bool setup_change(struct setup *setup, const char *format, ...)
 {
@@ -147,24 +151,86 @@ bool unit_is_enabled(const char *unit)
 	return SETUP_TRY("systemctl", "is-enabled", unit);
 }
 
-/* The answer is far shorter than the buffer of a pipe. */
-pid_t unit_main_pid(struct setup *setup, const char *unit)
+/* Returns the beginning of the output, without its last newline. NULL: the program has failed. The
+ * pipe does not block, so a program with more output than its buffer takes fails. */
+static const char *output_of(struct setup *setup, const char *const *argv)
 {
-	const char *const argv[] = {"systemctl", "show", "-P", "MainPID", unit, NULL};
-	char text[32] = "";
-	bool has_answer;
+	char *text = ctx_alloc(setup->ctx, OUTPUT_SIZE);
+	ssize_t len = -1;
 	int ends[2];
 
 	setup_must(setup, pipe2(ends, O_CLOEXEC | O_NONBLOCK) == 0, "create", "a pipe");
-	has_answer = run(argv, false, ends[1]) && read(ends[0], text, sizeof text - 1) > 0;
+	if (run(argv, false, ends[1])) {
+		len = read(ends[0], text, OUTPUT_SIZE - 1);
+	}
 	(void)close(ends[0]);
 	(void)close(ends[1]);
-	if (!has_answer) {
+	if (len > 0 && text[len - 1] == '\n') {
+		text[len - 1] = '\0';
+	}
+	return len > 0 ? text : NULL;
+}
+
+static const char *unit_property(struct setup *setup, const char *unit, const char *name)
+{
+	const char *const argv[] = {"systemctl", "show", "-P", name, unit, NULL};
+	const char *text = output_of(setup, argv);
+
+	if (text == NULL) {
 		SETUP_FAIL(setup, BLX_EIO,
 			"\"systemctl show %s\" has failed; correct that, and repeat this command",
 			unit);
 	}
-	return (pid_t)strtol(text, NULL, 10);
+	return text;
+}
+
+pid_t unit_main_pid(struct setup *setup, const char *unit)
+{
+	return (pid_t)strtol(unit_property(setup, unit, "MainPID"), NULL, 10);
+}
+
+void unit_restart(struct setup *setup, const char *unit)
+{
+	(void)SETUP_TRY("systemctl", "reset-failed", unit); /* and the number of its restarts */
+	(void)clock_gettime(CLOCK_REALTIME, &setup->started);
+	SETUP_RUN(setup, "systemctl", "restart", "--no-block", unit);
+}
+
+/* Returns the error with which the member has ended, or else its last line. NULL: there is none.
+ * The journal may not know the unit of a process that has ended at once, but it knows its name. */
+static const char *last_words(struct setup *setup)
+{
+	const char *const argv[] = {"journalctl", "--quiet", "--output=cat", "--reverse",
+		"--lines=20", "--identifier=blixard",
+		ctx_format(setup->ctx, "--since=@%jd.%06ld", (intmax_t)setup->started.tv_sec,
+			setup->started.tv_nsec / 1000),
+		NULL};
+	const char *lines;
+	const char *error;
+
+	(void)SETUP_TRY("journalctl", "--sync");
+	lines = output_of(setup, argv);
+	if (lines == NULL) {
+		return NULL;
+	}
+	error = strstr(ctx_format(setup->ctx, "\n%s", lines), ERROR_LINE);
+	lines = error != NULL ? error + strlen(ERROR_LINE) : lines;
+	return ctx_format(setup->ctx, "%.*s", (int)strcspn(lines, "\n"), lines);
+}
+
+const char *unit_failure(struct setup *setup, const char *unit)
+{
+	const char *line;
+
+	if (setup->started.tv_sec == 0 ||
+		(!setup_is(unit_property(setup, unit, "ActiveState"), "failed") &&
+			strtol(unit_property(setup, unit, "NRestarts"), NULL, 10) < RESTARTS_MAX)) {
+		return NULL;
+	}
+	line = last_words(setup);
+	return line != NULL ? line
+			    : ctx_format(setup->ctx, "it has logged nothing, and exited with %s",
+				      unit_property(setup, unit, "ExecMainStatus"));
 }
 
 void unit_enable(struct setup *setup, const char *unit)

@@ -79,11 +79,10 @@ static const char *public_key(struct setup *setup)
 		ctx, "%.*s", (int)blx_value_len(value), (const char *)blx_value_data(value));
 }
 
-const char *key_find(struct setup *setup)
+/* NULL: none of the private keys belongs to the public one. */
+static const char *key_among(const json_t *keys, const char *public)
 {
-	const char *public = public_key(setup);
-
-	FOREACH_ITEM (word, file_words(setup, BLX_SECRET_KEY_FILE, NULL)) {
+	FOREACH_ITEM (word, keys) {
 		if (key_matches(json_string_value(word), public)) {
 			return json_string_value(word);
 		}
@@ -91,9 +90,86 @@ const char *key_find(struct setup *setup)
 	return NULL;
 }
 
+static bool is_given_up(const struct setup *setup)
+{
+	return setup_is(opt_text(&setup->ctx->args, OPT_KEY), "none");
+}
+
+/* Returns the file of --key. NULL: there is none. */
+static const char *given_file(const struct setup *setup)
+{
+	return is_given_up(setup) ? NULL : opt_text(&setup->ctx->args, OPT_KEY);
+}
+
+json_t *key_words(struct setup *setup)
+{
+	const char *file = given_file(setup);
+
+	setup_must(setup, file == NULL || access(file, F_OK) == 0, "read", file);
+	return file_words(setup, file != NULL ? file : BLX_SECRET_KEY_FILE, NULL);
+}
+
+const char *key_find(struct setup *setup)
+{
+	const char *public = public_key(setup);
+	const char *key = key_among(file_words(setup, BLX_SECRET_KEY_FILE, NULL), public);
+
+	return key != NULL ? key : key_among(key_words(setup), public);
+}
+
+const char *key_compare(struct setup *setup, const json_t *keys, const json_t *facts)
+{
+	const char *file = given_file(setup) != NULL ? given_file(setup) : BLX_SECRET_KEY_FILE;
+	const char *public = json_string_value(json_object_get(facts, "secret_key"));
+	json_t *secrets = json_object_get(facts, "secrets");
+	json_t *lost = KEEP(setup->ctx, json_array());
+	const char *name;
+	json_t *key;
+
+	json_object_foreach(secrets, name, key)
+	{
+		if (key_among(keys, json_string_value(key)) == NULL) {
+			ctx_append_new(setup->ctx, lost, json_string(name));
+		}
+	}
+	if (public == NULL) {
+		setup_note(setup, "The source has no secrets, and needs no key.");
+	} else if (key_among(keys, public) != NULL && json_array_size(lost) == 0) {
+		setup_note(setup, "The key in %s fits the source.", file);
+	} else if (given_file(setup) != NULL) {
+		return ctx_format(setup->ctx,
+			"the key in %s does not fit the source's secrets; give --key a copy "
+			"of " BLX_SECRET_KEY_FILE " from the time of the source",
+			file);
+	} else if (is_kept_elsewhere() && !is_given_up(setup)) {
+		setup_note(setup, "The key is NOT checked, because " BLX_SECRET_KEY_FILE
+				  " is empty. --key FILE checks a copy.");
+	} else if (json_array_size(lost) == 0) {
+		setup_note(setup, "The source has no secrets, so the cluster gets a new key.");
+	} else if (is_given_up(setup)) {
+		setup_note(setup, "These secrets are LOST, so put them again: %s.",
+			ctx_fill(setup->ctx, lost, "{:list}"));
+	} else {
+		return ctx_format(setup->ctx,
+			"this host has no key for %zu of the source's secrets, such as %s; give "
+			"your copy of " BLX_SECRET_KEY_FILE
+			" with --key FILE, or give those secrets "
+			"up with --key none",
+			json_array_size(lost), json_string_value(json_array_get(lost, 0)));
+	}
+	return NULL;
+}
+
+static void add_key(struct setup *setup, const char *key)
+{
+	if (setup->runs_services && key != NULL && key_is_valid(key) &&
+		!file_has(setup, BLX_SECRET_KEY_FILE, NULL, key)) {
+		file_add_line(setup, BLX_SECRET_KEY_FILE, key, FILE_FOR_ROOT);
+	}
+}
+
 void key_install(struct setup *setup)
 {
-	const char *key = setup->invitation.key;
 	struct stat status;
 
 	if (is_kept_elsewhere()) {
@@ -109,9 +185,9 @@ void key_install(struct setup *setup)
 				chmod(BLX_SECRET_KEY_FILE, 0600) == 0,
 			"protect", BLX_SECRET_KEY_FILE);
 	}
-	if (setup->runs_services && key != NULL &&
-		!file_has(setup, BLX_SECRET_KEY_FILE, NULL, key)) {
-		file_add_line(setup, BLX_SECRET_KEY_FILE, key, FILE_FOR_ROOT);
+	add_key(setup, setup->invitation.key);
+	FOREACH_ITEM (key, given_file(setup) != NULL ? key_words(setup) : NULL) {
+		add_key(setup, json_string_value(key));
 	}
 }
 
@@ -130,15 +206,41 @@ static void key_create(struct setup *setup)
 	}
 }
 
+/* Removes the secrets that no key opens, if --key none allows that. Returns whether none is left.
+ */
+static bool drop_lost_secrets(struct setup *setup)
+{
+	struct ctx *ctx = setup->ctx;
+	const json_t *keys = file_words(setup, BLX_SECRET_KEY_FILE, NULL);
+
+	FOREACH_ITEM (secret, KEEP(ctx, CALL_JSON(ctx, blx_secret_list, READ_LATEST(ctx)))) {
+		const char *name = status_text(secret, "name");
+
+		if (key_among(keys, status_text(secret, "key")) != NULL) {
+			continue;
+		}
+		if (!is_given_up(setup)) {
+			return false;
+		}
+		if (setup_change(setup, "remove the secret %s, whose key is lost", name)) {
+			CALL(ctx, blx_secret_remove, name, ctx_left_ms(ctx));
+		}
+	}
+	return true;
+}
+
 void key_ensure(struct setup *setup)
 {
 	bool is_connected = setup->ctx->client != NULL; /* a dry run may have no member */
 
-	if (!setup->runs_services || is_kept_elsewhere()) {
+	/* key_compare() has told a dry run what becomes of the key. */
+	if (!setup->runs_services || is_kept_elsewhere() || (setup->restores && setup->is_dry)) {
 		return;
 	}
-	if (is_connected ? public_key(setup) == NULL
-			 : !setup->had_member && setup->invitation.token == NULL) {
+	if (setup->restores && drop_lost_secrets(setup) && key_find(setup) == NULL) {
+		key_create(setup);
+	} else if (is_connected ? public_key(setup) == NULL
+				: !setup->had_member && setup->invitation.token == NULL) {
 		key_create(setup);
 	} else if (is_connected && key_find(setup) == NULL &&
 		   !(setup->is_dry && setup->invitation.key != NULL)) {

@@ -46,7 +46,10 @@ const char *list_offer(struct setup *setup)
 	const json_t *rules = own_rules(setup);
 
 	FOREACH_ITEM (rule, rules) {
-		if (setup_begins(json_string_value(rule), "program ") ||
+		/* After a restore on a new host, the other hosts are new too, and have no list. */
+		if ((setup->restores && !opt_flag(&setup->ctx->args, OPT_REPLACE) &&
+			    !setup_is(json_string_value(rule), "trust cluster")) ||
+			setup_begins(json_string_value(rule), "program ") ||
 			(json_is_string(rule) &&
 				strstr(json_string_value(rule), " user=") != NULL) ||
 			setup_begins(json_string_value(rule), "exec ")) {

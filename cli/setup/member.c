@@ -56,7 +56,7 @@ static void become_root(struct setup *setup)
 	setup_must(setup, seteuid(0) == 0 && setegid(0) == 0, "act as", "root");
 }
 
-static void ensure_data_dir(struct setup *setup)
+void member_ensure_dir(struct setup *setup)
 {
 	if (access(setup->data_dir, F_OK) != 0) {
 		setup_must(setup,
@@ -84,7 +84,7 @@ static void bootstrap(struct setup *setup)
 	}
 	if (setup_change(setup, "bootstrap a new cluster, as %s at %s, in %s", setup->name,
 		    setup->address, setup->data_dir)) {
-		ensure_data_dir(setup);
+		member_ensure_dir(setup);
 		become_member(setup);
 		rv = blx_cluster_init(&opts, setup->ctx->error);
 		become_root(setup);
@@ -92,15 +92,33 @@ static void bootstrap(struct setup *setup)
 	}
 }
 
-static int try_join(struct setup *setup, uint32_t timeout_ms)
+static int try_join(struct setup *setup, const char *dir, uint32_t timeout_ms)
 {
-	blx_join_opts opts = {sizeof opts, setup->data_dir, setup->invitation.token,
+	blx_join_opts opts = {sizeof opts, dir, setup->invitation.token,
 		ctx_format(setup->ctx, "%s=%s", setup->name, setup->address), timeout_ms};
 	int rv;
 
+	if (setup_is(dir, SETUP_NEW_DIR)) {
+		return blx_cluster_join(&opts, setup->ctx->error);
+	}
 	become_member(setup);
 	rv = blx_cluster_join(&opts, setup->ctx->error);
 	become_root(setup);
+	return rv;
+}
+
+/* The former member stays as it is until the cluster has accepted the new one. The cluster knows an
+ * interrupted join by the key in the directory, so only that of another join is removed. */
+static int try_join_beside(struct setup *setup)
+{
+	int rv;
+
+	replace_begin(setup);
+	rv = try_join(setup, SETUP_NEW_DIR, ctx_left_ms(setup->ctx));
+	if (rv == BLX_EINUSE || rv == BLX_EREMOVED) {
+		SETUP_RUN(setup, "rm", "-rf", SETUP_NEW_DIR);
+		rv = try_join(setup, SETUP_NEW_DIR, ctx_left_ms(setup->ctx));
+	}
 	return rv;
 }
 
@@ -110,6 +128,8 @@ static const char *join_remedy(int code)
 	case BLX_EEXIST:
 		return "paste the line again with --name NAME or --address IP; to replace a lost "
 		       "host, first run \"blixard cluster remove NAME\" on a member";
+	case BLX_EINUSE:
+		return "paste the line again with --replace, which keeps what the directory has";
 	case BLX_ECONNECT:
 	case BLX_ETIMEOUT:
 		return "check that the member runs, and that no firewall blocks its TCP port; all "
@@ -128,9 +148,10 @@ static void join(struct setup *setup)
 		    setup->address, setup->data_dir)) {
 		return;
 	}
-	ensure_data_dir(setup);
+	member_ensure_dir(setup);
 	ctx_restart(ctx);
-	rv = try_join(setup, ctx_left_ms(ctx));
+	rv = setup->replaces ? try_join_beside(setup)
+			     : try_join(setup, setup->data_dir, ctx_left_ms(ctx));
 	if (rv == BLX_EPERM) {
 		SETUP_FAIL(setup, rv,
 			"the line has expired, or a newer one has replaced it; run \"blixard "
@@ -148,37 +169,62 @@ static void join(struct setup *setup)
 static void refuse_removed(struct setup *setup)
 {
 	SETUP_FAIL(setup, BLX_EREMOVED,
-		"%s was removed from its cluster; run \"blixard setup --undo\" before it joins "
-		"again",
+		"%s was removed from its cluster; to join again, paste a line of \"blixard setup\" "
+		"with --replace, or run \"blixard setup --undo\" first",
 		setup->name);
 }
 
-/* With the same cluster, name and address, a join changes nothing. */
-static void check_same_cluster(struct setup *setup)
+static void replace_by_join(struct setup *setup, bool is_removed)
 {
-	int rv = try_join(setup, CHECK_MS);
+	const char *obstacle = is_removed ? NULL : replace_obstacle(setup);
 
+	if (obstacle != NULL) {
+		SETUP_FAIL(setup, BLX_EINUSE, "%s", obstacle);
+	}
+	join(setup);
+	replace_commit(setup);
+}
+
+/* With the same cluster, name and address, a join changes nothing. */
+static void join_again(struct setup *setup)
+{
+	int rv = try_join(setup, setup->data_dir, CHECK_MS);
+
+	if (rv != 0 && setup->replaces) {
+		replace_by_join(setup, rv == BLX_EREMOVED);
+		return;
+	}
 	if (rv == BLX_EINUSE) {
 		SETUP_FAIL(setup, rv,
-			"this host is the member %s of another cluster, as after \"blixard setup\" "
-			"without --join; to leave that one, run \"blixard setup --undo\", and then "
-			"paste the line again",
+			"this host is the member %s of another cluster. If the line is of a "
+			"restore of that cluster, paste it again with --replace. Otherwise, as "
+			"after "
+			"\"blixard setup\" without --join, run \"blixard setup --undo\" first",
 			setup->name);
 	}
 	if (rv == BLX_EREMOVED) {
 		refuse_removed(setup);
 	}
 	must(setup->ctx, rv);
+	setup->replaces = false;
 	setup_note(
 		setup, "This host was in that cluster already. The line is for the other hosts.");
 }
 
 void member_ensure(struct setup *setup)
 {
-	if (setup->invitation.token != NULL) {
-		(setup->had_member ? check_same_cluster : join)(setup);
-	} else if (!setup->had_member) {
-		bootstrap(setup);
+	if (opt_flag(&setup->ctx->args, OPT_RESTORE)) {
+		restore_ensure(setup);
+	} else if (setup->invitation.token == NULL) {
+		if (!setup->had_member) {
+			bootstrap(setup);
+		}
+	} else if (setup->had_member) {
+		join_again(setup);
+	} else if (setup->replaces) {
+		replace_by_join(setup, false);
+	} else {
+		join(setup);
 	}
 }
 
@@ -212,21 +258,21 @@ static void await_exit(struct setup *setup, pid_t former)
 void member_start(struct setup *setup)
 {
 	bool is_outdated = setup->is_outdated || access(OUTDATED_FILE, F_OK) == 0;
-	bool answers = member_connect(setup);
+	bool answers = !setup->replaces && member_connect(setup);
 	pid_t former;
 
-	if (!unit_is_enabled(SETUP_UNIT) && setup_change(setup, "enable " SETUP_UNIT)) {
+	if ((setup->replaces || !unit_is_enabled(SETUP_UNIT)) &&
+		setup_change(setup, "enable " SETUP_UNIT)) {
 		SETUP_RUN(setup, "systemctl", "enable", "--quiet", SETUP_UNIT);
 	}
 	if ((answers && !is_outdated) ||
 		!setup_change(setup, "%s " SETUP_UNIT, answers ? "restart" : "start")) {
 		return;
 	}
-	blx_client_free(setup->ctx->client);
-	setup->ctx->client = NULL;
+	member_disconnect(setup);
 	SETUP_RUN(setup, "systemctl", "daemon-reload");
 	former = unit_main_pid(setup, SETUP_UNIT);
-	SETUP_RUN(setup, "systemctl", "restart", "--no-block", SETUP_UNIT);
+	unit_restart(setup, SETUP_UNIT);
 	await_exit(setup, former);
 	(void)unlink(OUTDATED_FILE);
 }
@@ -237,6 +283,12 @@ bool member_connect(struct setup *setup)
 
 	return ctx->client != NULL || blx_client_open(ctx_format(ctx, "unix:%s", ctx->socket), NULL,
 					      &ctx->client, ctx->error) == 0;
+}
+
+void member_disconnect(struct setup *setup)
+{
+	blx_client_free(setup->ctx->client);
+	setup->ctx->client = NULL;
 }
 
 /* ---- waiting -------------------------------------------------------------------- */
@@ -255,6 +307,7 @@ static const char *find_obstacle(struct setup *setup)
 	const json_t *status = member_connect(setup) ? status_try(setup->ctx) : NULL;
 
 	if (status == NULL) {
+		member_disconnect(setup); /* or the next call would wait for the member */
 		return "the member does not answer; see \"journalctl -u blixard\"";
 	}
 	if (status_is(status, "state", "removed")) {
@@ -267,7 +320,7 @@ static const char *find_obstacle(struct setup *setup)
 		       "run, "
 		       "and no firewall may block the members' TCP port in either direction";
 	}
-	if (!setup->had_member && setup->invitation.token == NULL &&
+	if (((!setup->had_member && setup->invitation.token == NULL) || setup->restores) &&
 		status_integer(status, "cluster_version") < CLUSTER_VERSION) {
 		return "the new cluster has no version yet; see \"journalctl -u blixard\"";
 	}
@@ -277,13 +330,30 @@ static const char *find_obstacle(struct setup *setup)
 	return NULL;
 }
 
+static void check_start(struct setup *setup)
+{
+	const char *cause = unit_failure(setup, SETUP_UNIT);
+
+	if (cause != NULL) {
+		SETUP_FAIL(setup, BLX_EIO,
+			"the member cannot start: %s. Correct that, and repeat this command; "
+			"\"journalctl -u blixard\" has more",
+			cause);
+	}
+}
+
 const json_t *member_wait(struct setup *setup)
 {
 	struct ctx *ctx = setup->ctx;
+	int64_t checked_ms = ctx_now_ms();
 	const char *obstacle;
 
 	ctx_restart(ctx);
 	while ((obstacle = find_obstacle(setup)) != NULL) {
+		if (ctx_now_ms() - checked_ms >= CHECK_MS / 4) {
+			check_start(setup);
+			checked_ms = ctx_now_ms();
+		}
 		if (ctx_left_ms(ctx) <= CHECK_MS / 4) {
 			SETUP_FAIL(setup, BLX_ETIMEOUT,
 				"%s is set up at %s, but %s. Then repeat this command", setup->name,

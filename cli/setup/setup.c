@@ -7,14 +7,23 @@
 
 static void check_options(const struct ctx *ctx)
 {
-	static const struct opt_name *const not_with_undo[] = {
-		OPT_JOIN, OPT_NAME, OPT_ADDRESS, OPT_TRUST_CLUSTER, OPT_COPY_LIST, OPT_VOTER_ONLY};
+	static const struct opt_name *const not_with_undo[] = {OPT_JOIN, OPT_NAME, OPT_ADDRESS,
+		OPT_TRUST_CLUSTER, OPT_COPY_LIST, OPT_VOTER_ONLY, OPT_RESTORE};
+	bool restores = opt_flag(&ctx->args, OPT_RESTORE);
 
 	for (size_t i = 0; i < COUNT(not_with_undo); i++) {
 		arg_exclude(ctx, OPT_UNDO, not_with_undo[i]);
 	}
 	REFUSE_IF(ctx, opt_flag(&ctx->args, OPT_FORCE) && !opt_flag(&ctx->args, OPT_UNDO),
 		"--force needs --undo");
+	arg_exclude(ctx, OPT_RESTORE, OPT_JOIN);
+	arg_exclude(ctx, OPT_RESTORE, OPT_VOTER_ONLY);
+	REFUSE_IF(ctx, opt_flag(&ctx->args, OPT_KEY) && !restores, "--key needs --restore");
+	REFUSE_IF(ctx, opt_flag(&ctx->args, OPT_ACCEPT_LOSS) && !restores,
+		"--accept-loss needs --restore");
+	REFUSE_IF(ctx,
+		opt_flag(&ctx->args, OPT_REPLACE) && !restores && !opt_flag(&ctx->args, OPT_JOIN),
+		"--replace needs --restore or --join");
 }
 
 /* The data directory keeps the first address, also after "node set-address". */
@@ -39,7 +48,13 @@ static void plan(struct setup *setup)
 		SETUP_FAIL(setup, BLX_EINUSE,
 			"\"blixard setup --undo\" was interrupted; repeat that command first");
 	}
-	if (setup->had_member && (setup->name[0] == '\0' || setup->address[0] == '\0')) {
+	/* A restore without --replace is refused later, so that its dry run checks the source. */
+	setup->restores = opt_flag(&ctx->args, OPT_RESTORE);
+	setup->replaces = (setup->restores ? !restore_is_resumed(setup)
+					   : opt_flag(&ctx->args, OPT_REPLACE)) &&
+			  replace_is_needed(setup);
+	if (setup->had_member && !setup->replaces &&
+		(setup->name[0] == '\0' || setup->address[0] == '\0')) {
 		SETUP_FAIL(setup, BLX_ECORRUPT, "%s/member.json has no valid name and address",
 			setup->data_dir);
 	}
@@ -105,12 +120,15 @@ static const char *set_up(struct setup *setup)
 	ctx_restart(setup->ctx);
 	key_ensure(setup);
 	list_copy(setup);
-	return setup->is_dry || setup->invitation.token != NULL ? NULL : invitation_create(setup);
+	if (setup->is_dry) {
+		return NULL;
+	}
+	restore_advise(setup);
+	return setup->invitation.token != NULL ? NULL : invitation_create(setup);
 }
 
 static void print_report(const struct ctx *ctx, const json_t *report)
 {
-	(void)ctx;
 	if (status_count(report, "changes") == 0) {
 		printf("nothing to change\n");
 	}
@@ -121,7 +139,10 @@ static void print_report(const struct ctx *ctx, const json_t *report)
 	if (status_has(report, "line")) {
 		printf("\nTo add hosts, paste this line on each within an hour, and keep it "
 		       "secret.\n"
-		       "Append --voter-only on a host that is to run no services.\n\n%s\n",
+		       "Append --voter-only on a host that is to run no services.\n%s\n%s\n",
+			opt_flag(&ctx->args, OPT_RESTORE) ? "Append --replace on a host that has a "
+							    "member of the old cluster.\n"
+							  : "",
 			status_text(report, "line"));
 	}
 }
@@ -133,20 +154,28 @@ VERB(setup, VERB_TIMEOUT | VERB_LONG)
 		.changes = KEEP(ctx, json_array()),
 		.notes = KEEP(ctx, json_array())};
 	const char *line = NULL;
+	int code;
 
 	check_options(ctx);
 	ctx_default_timeout(ctx, STEP_MS);
 	host_check(&host);
 	config_read(&host);
-	member_find(&host);
-	member_check_unit(&host);
-	if (opt_flag(&ctx->args, OPT_UNDO)) {
-		setup_undo(&host);
-	} else {
-		line = set_up(&host);
+	if (replace_resume(&host)) {
+		member_find(&host);
+		member_check_unit(&host);
+		if (opt_flag(&ctx->args, OPT_UNDO)) {
+			setup_undo(&host);
+		} else {
+			line = set_up(&host);
+		}
 	}
-	return out_show(ctx,
-		json_pack("{s:b, s:O, s:O, s:s?}", "dry_run", host.is_dry, "changes", host.changes,
-			"notes", host.notes, "line", line),
+	code = out_show(ctx,
+		json_pack("{s:b, s:O, s:O, s:s?, s:s*}", "dry_run", host.is_dry, "changes",
+			host.changes, "notes", host.notes, "line", line, "plan", host.plan),
 		print_report);
+	/* Until the operator has seen the line, a repeated command completes this restore. */
+	if (fflush(stdout) == 0) {
+		replace_end(&host);
+	}
+	return code;
 }

@@ -13,13 +13,18 @@
 #include "cli.h"
 
 #include <sys/types.h>
+#include <time.h>
 
 #define SETUP_CONF     "/etc/blixard.conf"
 #define SETUP_UNIT     "blixard.service"
 #define SETUP_UNIT_DIR "/etc/systemd/system/"
 /* Exists from the moment at which the member has left until --undo is complete. */
 #define SETUP_UNDO_DIR "/var/lib/blixard-undo"
-#define SETUP_LINK     "blixard-dns"
+/* Exists while a member is replaced or restored. Only root has access. */
+#define SETUP_WORK_DIR "/var/lib/blixard-setup"
+/* The new member is made here, and then copied into the data directory. */
+#define SETUP_NEW_DIR SETUP_WORK_DIR "/new"
+#define SETUP_LINK    "blixard-dns"
 /* Ends each line that setup has added to a file. */
 #define SETUP_COMMENT " # blixard setup"
 
@@ -40,7 +45,11 @@ struct setup {
 	const char *data_dir;
 	const char *name; /* of the member, like address */
 	const char *address;
-	bool had_member; /* when the run began */
+	bool had_member;         /* when the run began */
+	bool replaces;           /* what the data directory has gives way to a new member */
+	bool restores;           /* this run makes a restore, or completes one */
+	struct timespec started; /* when this run started the member; zeroed: it has not */
+	const char *plan;        /* of the restore; NULL: none */
 	bool runs_services;
 	bool is_outdated; /* see member_outdate() */
 	uid_t uid;        /* of the user blixard, like gid */
@@ -85,6 +94,11 @@ bool unit_is_active(const char *unit);
 bool unit_is_enabled(const char *unit);
 /* 0: the unit has no main process. */
 pid_t unit_main_pid(struct setup *setup, const char *unit);
+/* Returns the error that the member has logged, if its unit does not stay up. NULL: it has not
+ * failed since unit_restart(), or only a few times. */
+const char *unit_failure(struct setup *setup, const char *unit);
+/* Does not wait for the start. */
+void unit_restart(struct setup *setup, const char *unit);
 /* These also start and stop the unit. */
 void unit_enable(struct setup *setup, const char *unit);
 void unit_disable(struct setup *setup, const char *unit);
@@ -150,7 +164,12 @@ void dns_undo(struct setup *setup);
 /* ---- key.c: the key for secrets ---- */
 
 bool key_is_valid(const char *word);
-/* Installs the key of the invitation. */
+/* Returns the keys of --key, or those of this host. */
+json_t *key_words(struct setup *setup);
+/* Compares the keys with the facts of a source (BLX_RECOVER_JSON), and notes the result. Returns
+ * why the restore is refused. NULL: it is not. */
+const char *key_compare(struct setup *setup, const json_t *keys, const json_t *facts);
+/* Installs the key of the invitation, or those of --key. */
 void key_install(struct setup *setup);
 /* Gives a cluster without a key one, and quits if this host needs the cluster's and lacks it. */
 void key_ensure(struct setup *setup);
@@ -182,18 +201,48 @@ void list_copy(struct setup *setup);
 void member_find(struct setup *setup);
 /* Refuses a running member that SETUP_UNIT cannot stop. */
 void member_check_unit(struct setup *setup);
-/* Bootstraps or joins a cluster, unless the host has a member. */
+/* Creates the data directory if it is missing. */
+void member_ensure_dir(struct setup *setup);
+/* Bootstraps or joins a cluster, unless the host has a member that stays. */
 void member_ensure(struct setup *setup);
 /* Call it before a change that a running member would not notice. */
 void member_outdate(struct setup *setup);
 void member_start(struct setup *setup);
 /* Tries once to set ctx.client. */
 bool member_connect(struct setup *setup);
+void member_disconnect(struct setup *setup);
 /* Waits until the member is ready, has its role and is a node. Returns its status. */
 const json_t *member_wait(struct setup *setup);
 
+/* ---- replace.c: puts the member of SETUP_NEW_DIR into the data directory ---- */
+
+/* Returns whether the data directory has a member, or the remains of one. */
+bool replace_is_needed(struct setup *setup);
+/* Returns why the host's member must stay. NULL: its cluster has no quorum. */
+const char *replace_obstacle(struct setup *setup);
+/* Creates SETUP_WORK_DIR. */
+void replace_begin(struct setup *setup);
+/* Stops the member, keeps what the data directory has, and puts the new member there. */
+void replace_commit(struct setup *setup);
+/* Completes an interrupted replace_commit(), or takes it back if the former member is intact. Call
+ * it before the data directory is read. Returns false if a dry run cannot go on. */
+bool replace_resume(struct setup *setup);
+/* Removes SETUP_WORK_DIR. */
+void replace_end(struct setup *setup);
+
+/* ---- restore.c: --restore ---- */
+
+/* Returns whether an unfinished run with the same sources has made the host's member. */
+bool restore_is_resumed(struct setup *setup);
+/* Makes the member from the sources, unless it was made from them. */
+void restore_ensure(struct setup *setup);
+/* Notes what a restored cluster still waits for. Needs the member. */
+void restore_advise(struct setup *setup);
+
 /* ---- undo.c ---- */
 
+/* Returns a free name for the directory that keeps a former member. */
+const char *undo_kept_dir(struct setup *setup);
 void setup_undo(struct setup *setup);
 
 #endif

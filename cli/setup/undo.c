@@ -165,7 +165,7 @@ static void move_data(struct setup *setup, const char *kept)
 	}
 }
 
-static const char *choose_kept_dir(struct setup *setup)
+const char *undo_kept_dir(struct setup *setup)
 {
 	const char *path;
 	unsigned number = 0;
@@ -179,7 +179,7 @@ static const char *choose_kept_dir(struct setup *setup)
 void setup_undo(struct setup *setup)
 {
 	bool has_left = access(SETUP_UNDO_DIR, F_OK) == 0;
-	const char *kept = choose_kept_dir(setup);
+	const char *kept = undo_kept_dir(setup);
 	const json_t *services;
 
 	if (!setup->had_member && !has_left && !file_has_added_lines(setup, SETUP_CONF)) {
@@ -190,8 +190,7 @@ void setup_undo(struct setup *setup)
 	if (!setup->is_dry && !has_left) {
 		setup_must(setup, mkdir(SETUP_UNDO_DIR, 0700) == 0, "create", SETUP_UNDO_DIR);
 	}
-	blx_client_free(setup->ctx->client);
-	setup->ctx->client = NULL;
+	member_disconnect(setup);
 	unit_disable(setup, SETUP_UNIT);
 	stop_services(setup, services);
 	move_data(setup, kept);
