@@ -97,16 +97,18 @@ maintenance() {
 }
 
 backup_and_restore() {
+	local line
 	ask 1 kv put /app/saved yes
 	open_recipe operate/recovery.md Save
 	run_block
 	ask 1 kv put /app/later yes
-	open_recipe operate/recovery.md Restore
+	open_recipe operate/recovery.md "Restore on the old hosts"
 	run_block
+	line=$(run_block | tail -n 1)
+	blocks=("${blocks[1]/echo * --join/"$line"}")
 	run_block
-	run_block copy_token
-	run_block copy_token
 	until_true 60 has_three_voters
+	expect 4 "" ask 1 node show n3
 	expect 0 yes ask 3 kv get /app/saved --consistent
 	expect 4 "" ask 3 kv get /app/later --consistent
 	until_true 180 runs_web_somewhere

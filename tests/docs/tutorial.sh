@@ -10,51 +10,10 @@ BLX_LIVE_DIR=/tmp outside_number=5
 here=$(realpath "$(dirname "$0")")
 . "$here/../live/lib.sh"
 . "$here/../live/debian/fresh.sh"
+. "$here/typing.sh"
 page=$here/../../docs/tutorial.md
 
-blocks_of() { # LANGUAGE
-	awk -v start='```'"$1" '$0 == start { inside = 1; next }
-		/^```$/ && inside { printf "%c", 0; inside = 0 }
-		inside' "$page" | sed 's/10\.0\.0\./10.79.0./g'
-}
 mapfile -d '' blocks < <(blocks_of sh)
-
-# fresh.sh has masked nginx.
-apt='apt() {
-	for name in "${@:2}"; do [ "$name" = "./build-packages/*.deb" ] && name=blixard; hash "$name"; done
-	rm /etc/systemd/system/nginx.service
-}'
-
-shortened() { sed -E 's/(blxkey|blxtoken)-\S+/\1-.../g'; }
-
-# run_block [EXIT]: runs the next block on all its hosts at once, from standard input as at a
-# terminal. Sets $output.
-run_block() {
-	local block=${blocks[0]} hosts shells=() i status
-	blocks=("${blocks[@]:1}")
-	[[ $block == "# on n"* ]] || fail "a block names no host: $block"
-	hosts=$(head -n 1 <<<"$block" | tr -cs 1-4 ' ')
-	for i in $hosts; do
-		host_in "$i" bash -e -o pipefail &>"$dir/output$i" <<<"cd /root; $apt; $block" &
-		shells[i]=$!
-	done
-	for i in $hosts; do
-		status=0
-		wait "${shells[i]}" || status=$?
-		output=$(<"$dir/output$i")
-		[ $status = "${1:-0}" ] || fail "exit $status on n$i: $block$output"
-		shortened <<<"$output"
-	done
-}
-
-# The page shortens the secret words of the line.
-paste_line() { # LINE
-	local line=$1 shown
-	shown=$(shortened <<<"$line")
-	[[ ${blocks[0]} == *$'\n'"$shown"$'\n' ]] || fail "the page has another line than: $shown"
-	blocks[0]=${blocks[0]/"$shown"/"$line"}
-	run_block
-}
 
 ask() { outside curl -sSf --max-time 10 "$@"; }
 balancer=10.79.0.40

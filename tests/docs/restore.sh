@@ -1,0 +1,71 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Builds the site of docs/tutorial.md, destroys its three hosts, and types the restore of
+# docs/operate/recovery.md on newly installed ones. tests/live/debian/restore.sh has the other ways.
+# shellcheck source-path=SCRIPTDIR disable=SC2154 # dir is of lib.sh
+BLX_LIVE_DIR=/tmp
+here=$(realpath "$(dirname "$0")")
+. "$here/../live/lib.sh"
+. "$here/../live/debian/fresh.sh"
+. "$here/typing.sh"
+
+open_section() { mapfile -d '' blocks < <(blocks_of sh "$1"); }
+visit() { outside curl -sSf --max-time 10 http://10.79.0.40/; }
+is_up() { host_in 2 blixard status db && for i in 1 2 3; do host_in "$i" ps -U blx-web || return; done; }
+# The hosts share a disk with other tests.
+is_well() { { host_in 2 blixard doctor -o json || true; } | jq -e '.findings | all(.check == "disk-slow")'; }
+
+fresh_up
+page=$here/../../docs/tutorial.md
+open_section Install
+install=${blocks[0]}
+run_block
+open_section "Set the hosts up"
+run_block
+paste_line "${output##*$'\n'}"
+blocks_of yaml | tr -d '\0' | sed 's/failover.time: 3s/failover.time: 12s/' | host_in 1 sh -c 'cat >/root/site.yaml'
+blocks_of perl | tr -d '\0' | host_in 1 sh -c 'cat >/root/app.pl'
+open_section "Run it"
+run_block
+
+page=$here/../../docs/operate/recovery.md
+open_section Save
+run_block
+host_in 1 cp /etc/blixard.key /root/
+open_section "Rehearse a restore"
+run_block
+[[ $output == *"The key in blixard.key fits"* ]] || fail "the rehearsal: $output"
+expect 0 "visit 2 on" visit
+host_in 1 tar -C /root -c backup.db blixard.key site.yaml app.pl >"$dir/kept.tar"
+host_in 1 tar -C /var/lib/redis -c appendonlydir >"$dir/dump.tar"
+
+echo "-- all hosts are destroyed, and installed anew"
+for i in 1 2 3; do host_kill "$i"; done
+for i in 1 2 3; do
+	ip -n "$net$i" address flush to 10.79.0.40
+	rm -rf "$dir/h$i"
+	fresh_disk "$i"
+	fresh_boot "$i"
+done
+for i in 1 2 3; do fresh_install "$i"; done
+blocks=("$install")
+run_block
+host_in 1 tar -C /root -x <"$dir/kept.tar"
+
+open_section Restore
+commands=$(printf '%s\n' "${blocks[@]}" | awk '/^# on / { hosts = NF - 2; next } NF { sum += hosts } END { print sum }')
+[ "$commands" -le 6 ] || fail "the page takes $commands commands"
+began=$(now_ms)
+run_block
+paste_line "$(grep '^echo ' <<<"$output")"
+expect 3 "" host_in 1 systemctl is-active redis-server
+host_in 1 tar -C /var/lib/redis -x <"$dir/dump.tar"
+run_block
+[ ${#blocks[@]} = 0 ] || fail "no step runs this block: ${blocks[0]}"
+until_true 200 is_up
+echo "$commands commands have brought the site back in $((($(now_ms) - began) / 1000)) s"
+soon 30 is_well || fail "$(host_in 2 blixard doctor)"
+expect 0 "visit 3 on" visit
+for i in 1 2 3; do
+	expect 0 "" host_in "$i" test ! -e /var/lib/blixard-setup -a ! -e /var/lib/blixard-former-1
+done
