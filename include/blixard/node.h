@@ -301,7 +301,7 @@ typedef struct blx_node_opts {
 	 * The following fields let blx_node_create() make the data directory if it has no member:
 	 * by token, by bundle, or by BLX_NODE_BOOTSTRAP. Give at most one of the three. Later
 	 * starts take the same options, and only check that the directory is of that member and
-	 * that cluster.
+	 * that cluster, or of a cluster that was recovered from it.
 	 */
 	const char *name; /* of this member; NULL: that of the token, the bundle or the directory */
 	/* "HOST:PORT" at which the other members reach this one. Only for a token and for a

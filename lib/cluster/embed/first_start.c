@@ -10,6 +10,7 @@
 #include "cluster/embed/lookout.h"
 #include "cluster/net/identity.h"
 #include "cluster/offline/bundle.h"
+#include "cluster/offline/lineage_file.h"
 #include "cluster/raft/members.h"
 #include "core/base/error.h"
 #include "core/base/log.h"
@@ -105,12 +106,26 @@ static int refuse_dir(
 		opts->data_dir, cause, by, by);
 }
 
+/* A recovery makes another cluster, and leaves the daemon's options as they are. */
+static int check_other_cluster(const blx_node_opts *opts, const struct blx__identity *own,
+	const struct blx__invite *invite, blx_error *error)
+{
+	if (!blx__lineage_file_has(
+		    &blx__files_posix, opts->data_dir, own->cluster_id, invite->cluster_id)) {
+		return refuse_dir(
+			opts, "its member is of another cluster than the token", "token", error);
+	}
+	blx__log(BLX__LOG_INFO, "node",
+		"%s ignores its token, because its cluster was recovered from that of the token",
+		own->name);
+	return 0;
+}
+
 static int check_invite(const blx_node_opts *opts, const struct blx__identity *own,
 	const struct blx__invite *invite, blx_error *error)
 {
 	if (memcmp(own->cluster_id, invite->cluster_id, sizeof own->cluster_id) != 0) {
-		return refuse_dir(
-			opts, "its member is of another cluster than the token", "token", error);
+		return check_other_cluster(opts, own, invite, error);
 	}
 	if (invite->name[0] == BLX__INVITE_REUSABLE) {
 		return 0;

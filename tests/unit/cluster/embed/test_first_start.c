@@ -372,6 +372,63 @@ Test(first_start, takes_no_directory_of_an_earlier_cluster, .init = begin, .fini
 	blx_free(old_for_b);
 }
 
+/* The member becomes the first one of a new cluster. */
+static void recover(struct member *member)
+{
+	const char *former = scratch_path(&scratch, "former");
+	blx_member self = {member->opts.name, member->address};
+	blx_recover_opts opts = {
+		sizeof opts, former, member->dir, self.name, NULL, &self, 1, .confirmed = 1};
+	char *plan = NULL;
+
+	cr_assert_eq(rename(member->dir, former), 0);
+	OK(blx_cluster_recover(&opts, &plan, &error));
+	cr_assert_eq(scratch_remove(former), 0);
+	blx_free(plan);
+}
+
+/* b joins the cluster that a is recovered into, and keeps its options. */
+static void recover_a_and_join_b(void)
+{
+	char *token;
+
+	stop(&b);
+	stop(&a);
+	recover(&a);
+	start(&a);
+	token = invite(&a, "b", BLX_TOKEN_LEARNER);
+	cr_assert_eq(scratch_remove(b.dir), 0);
+	OK(join_as(&b, "", token));
+	blx_free(token);
+}
+
+Test(first_start, takes_the_same_options_after_recoveries, .init = begin, .fini = end)
+{
+	char *token = bootstrap_and_join();
+	char *of_successor;
+
+	blx_free(invite_many("@all", READY_MS)); /* waits for the version */
+	OK(blx_put(blx_node_client(b.node), "/k", "v", 1, NULL, NULL, &error));
+	recover_a_and_join_b();
+	start(&b);
+	cr_assert(has_value(&b));
+
+	stop(&b);
+	stop(&a);
+	cr_assert_eq(rename(a.dir, scratch_path(&scratch, "predecessor")), 0);
+	recover(&b); /* its token is of the cluster before the last */
+	start(&b);
+	cr_assert(has_value(&b));
+
+	of_successor = invite(&b, "a", BLX_TOKEN_LEARNER);
+	cr_assert_eq(rename(scratch_path(&scratch, "predecessor"), a.dir), 0);
+	a.opts.flags = 0;
+	a.opts.token = of_successor;
+	assert_refused(&a, BLX_ECLUSTER, "another cluster");
+	blx_free(of_successor);
+	blx_free(token);
+}
+
 static atomic_int warnings;
 
 static void count_warning(int level, const char *component, const char *message, void *data)
