@@ -21,6 +21,7 @@
 #include "cluster/snapshot/snapshot.h"
 #include "store/kv/json.h"
 #include "store/record/cluster/lineage.h"
+#include "store/record/table/fields.h"
 #include "core/os/files.h"
 #include "core/os/uv_env.h"
 
@@ -237,6 +238,16 @@ static int recovery_rebase(struct recovery *recovery, blx_error *error)
 				 old, recovery->cluster_id, start, &recovery->image, error);
 }
 
+static void say_time(int64_t time_ms, struct blx__buf *buf)
+{
+	char text[BLX__TIME_SIZE];
+
+	if (time_ms > 0 && time_ms < INT64_MAX / 1000000) {
+		blx__time_format(time_ms / 1000 * 1000000000, text);
+		blx__say(buf, "  its last entry is of %s.\n", text);
+	}
+}
+
 static void say_source(const struct recovery *recovery, struct blx__buf *buf)
 {
 	const struct blx__buf *losses = blx__sources_losses(recovery->sources);
@@ -244,6 +255,7 @@ static void say_source(const struct recovery *recovery, struct blx__buf *buf)
 	blx__sources_describe(recovery->sources, buf);
 	if (blx__sources_are_a_file(recovery->sources) && !recovery->continued) {
 		blx__say(buf, "  a snapshot file: what was written after it was made is lost.\n");
+		say_time(blx__image_meta(blx__sources_image(recovery->sources))->time_ms, buf);
 	}
 	if (!blx__sources_are_of_a_primary(recovery->sources)) {
 		blx__say(buf,
