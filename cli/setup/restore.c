@@ -238,7 +238,9 @@ void restore_ensure(struct setup *setup)
 /* Returns the list of "blixard status". NULL: it is empty, or not known. */
 static const json_t *awaited_by_cluster(struct ctx *ctx)
 {
-	blx_doctor_opts opts = {.size = sizeof opts, .timeout_ms = ctx_left_ms(ctx)};
+	blx_doctor_opts opts = {.size = sizeof opts,
+		.timeout_ms = ctx_left_ms(ctx),
+		.flags = BLX_DOCTOR_UNIT_FILES};
 	blx_report *report = NULL;
 
 	if (blx_doctor_run(ctx->client, &opts, &report, NULL) != 0) {

@@ -264,7 +264,7 @@ class Values(WithMember):
                             ("kv watch /a", "watch PATTERN"), ("endpoint health", "blixard health"),
                             ("node status", "node show NAME"), ("node cordon n1", "taints=cordoned"),
                             ("lease keep-alive 1", "lease keep ID"), ("member add n2", "token create"),
-                            ("snapshot restore x.db", "recover --from FILE"),
+                            ("snapshot restore x.db", "setup --restore FILE"),
                             ("diff -f x.json", "apply -f FILE --dry-run"), ("del /a", '"kv rm"'),
                             ("describe service web", '"svc show"'), ("get nodes", '"node ls"'),
                             ("ls /app", "kv ls PATH"), ("list-units", '"blixard ls"'),

@@ -39,8 +39,10 @@ if dep_systemd.found() and import('fs').is_dir(docs_root / 'build-tools' / 'debi
   endforeach
   test('docs-tutorial', find_program('tutorial.sh'), args: '12s', env: fresh_env,
     depends: [blixard_exe, agentd_exe, helper_exe], suite: 'live', timeout: 900)
-  test('docs-restore', find_program('restore.sh'), env: fresh_env,
-    depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 900)
+  foreach name, arguments : {'restore': [], 'restore-lists': ['lists']}
+    test('docs-' + name, find_program('restore.sh'), args: arguments, env: fresh_env,
+      depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 900)
+  endforeach
   test('docs-tutorial-lan', find_program('tutorial.sh'), env: fresh_env, is_parallel: false,
     depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 900)
 endif

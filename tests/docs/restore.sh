@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
+# restore.sh [lists]
 # Builds the site of docs/tutorial.md, destroys its three hosts, and types the restore of
 # docs/operate/recovery.md on newly installed ones. tests/live/debian/restore.sh has the other ways.
+# With "lists", the new hosts do not trust the cluster, as in the table of that page.
 # shellcheck source-path=SCRIPTDIR disable=SC2154 # dir is of lib.sh
 BLX_LIVE_DIR=/tmp
 here=$(realpath "$(dirname "$0")")
@@ -55,15 +57,23 @@ host_in 1 tar -C /root -x <"$dir/kept.tar"
 open_section Restore
 commands=$(printf '%s\n' "${blocks[@]}" | awk '/^# on / { hosts = NF - 2; next } NF { sum += hosts } END { print sum }')
 [ "$commands" -le 6 ] || fail "the page takes $commands commands"
+if [ "${1:-}" = lists ]; then
+	host_in 1 blixard node allow /root/site.yaml
+	blocks=("${blocks[@]/ --trust-cluster/}")
+fi
 began=$(now_ms)
 run_block
-paste_line "$(grep '^echo ' <<<"$output")"
+[[ $output == *"Left to do"*" n2 "*" n3 "*"  data  "*"  program  "* ]] || fail "setup does not say what is left to do: $output"
+line=$(grep '^echo ' <<<"$output")
+[ -z "${1:-}" ] || blocks[0]=${blocks[0]/--join/"--join --copy-list ${line##* }"}
+paste_line "$line"
+[ -z "${1:-}" ] || expect 1 "" host_in 3 grep trust /etc/blixard.units
 expect 3 "" host_in 1 systemctl is-active redis-server
 host_in 1 tar -C /var/lib/redis -x <"$dir/dump.tar"
 run_block
 [ ${#blocks[@]} = 0 ] || fail "no step runs this block: ${blocks[0]}"
 until_true 200 is_up
-echo "$commands commands have brought the site back in $((($(now_ms) - began) / 1000)) s"
+echo "the site is back after $((($(now_ms) - began) / 1000)) s"
 soon 30 is_well || fail "$(host_in 2 blixard doctor)"
 expect 0 "visit 3 on" visit
 for i in 1 2 3; do

@@ -64,7 +64,7 @@ if import('fs').is_dir(meson.project_source_root() / 'build-tools' / 'debian')
   test('live-restore', find_program('restore.sh'), env: fresh_env,
     depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 900)
   test('live-restore-killed', find_program('restore_killed.sh'), env: fresh_env,
-    depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 1200)
+    depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 1800)
   demo_postgres = find_program(meson.project_source_root() / 'scripts' / 'demo-postgres')
   test('live-postgres', demo_postgres, args: [meson.project_build_root(), '--quick'],
     depends: [blixard_exe, agentd_exe], suite: ['live', 'all'], timeout: 600)

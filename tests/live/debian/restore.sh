@@ -59,7 +59,7 @@ rehearsal() {
 	expect 0 "The key in /root/blixard.key fits" restore --key /root/blixard.key --dry-run
 	expect 0 "A real restore would be refused now" restore --dry-run
 	prints setup restore --replace --dry-run -o json >/dev/null
-	jq -e '.plan | contains("what was written after it was made is lost")' <<<"$printed" || fail "no plan: $printed"
+	jq -e '.plan | contains("was made is lost.\n  its last entry is of 20")' <<<"$printed" || fail "no plan: $printed"
 	for key in other empty; do expect 5 "does not fit" restore --key /root/$key.key --dry-run; done
 	expect 1 "read /root/none.key" restore --key /root/none.key --dry-run
 	expect 1 cut.db setup 1 --restore /root/cut.db --dry-run
@@ -131,8 +131,9 @@ lost_quorum() {
 	for i in 1 2; do expect 0 blixard-former-2/data paste_on "$i" --replace; done
 	expect 0 yes b 1 kv get /without-n1 --consistent
 	b 1 svc stop web
+	b 1 node confirm-off --former
 	b 1 svc start web --node n2
-	until_true 180 has_password 2 hunter2
+	until_true 60 has_password 2 hunter2
 }
 
 removed() {

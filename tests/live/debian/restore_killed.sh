@@ -34,32 +34,38 @@ reset() { # I
 		find /var/lib/blixard -mindepth 1 -delete; cp -a former/. /var/lib/blixard'
 }
 
-# each_step I COMMAND JUDGE
+reinstall() { on "$1" 'blixard setup --undo --force >/dev/null; rm -rf /var/lib/blixard-former-* killed'; } # I
+
+# each_step I RESET COMMAND JUDGE
 each_step() {
-	local step former
-	former=$(files_in "$1" /root/former)
+	local step
 	for ((step = 1; ; step++)); do
-		reset "$1"
+		$2 "$1"
 		on "$1" "echo $step >left; rm -f early; [ $((step % 2)) = 0 ] || touch early"
-		on "$1" "PATH=/root/bin:\$PATH; $2" &>"$dir/output" && break
+		on "$1" "PATH=/root/bin:\$PATH; $3" &>"$dir/output" && break
 		on "$1" 'printf "killed at "; cat killed' || fail "step $step: $(<"$dir/output")"
 		if ! grep -q "is a voter" "$dir/output" || on "$1" 'test -e /var/lib/blixard-setup'; then
-			expect 0 "is a voter" on "$1" "$2"
+			expect 0 "is a voter" on "$1" "$3"
 		fi
-		[ "$(files_in "$1" /var/lib/blixard-former-1/data)" = "$former" ] || fail "step $step has changed the former member"
 		expect 0 "" on "$1" 'test ! -e /var/lib/blixard-former-2 -a ! -e /var/lib/blixard-setup; systemctl is-enabled blixard'
-		$3
+		$4 "$1"
 	done
 	[ "$step" -gt 15 ] || fail "only $step steps were counted"
 }
 
-is_restored() {
-	expect 0 yes b 1 kv get /saved --consistent
-	expect 0 "$old_id" b 1 kv get /:config/recovered
-	expect 0 "first is a voter" b 1 setup
+has_kept_former() { # I
+	[ "$(files_in "$1" /var/lib/blixard-former-1/data)" = "$(files_in "$1" former)" ] || fail "the former member is not kept"
+}
+
+is_restored() { # I
+	expect 0 yes b "$1" kv get /saved --consistent
+	expect 0 "$old_id" b "$1" kv get /:config/recovered
+	expect 0 "first is a voter" b "$1" setup # which needs the key
+	[ "$1" = 3 ] || has_kept_former "$1"
 }
 
 has_joined() {
+	has_kept_former 2
 	until_true 60 has_voters 1 2
 	expect 0 yes b 2 kv get /saved --consistent
 	b 1 cluster demote second
@@ -72,17 +78,20 @@ on 2 "$line --name second" >/dev/null
 b 1 secret put password <<<hunter2
 b 1 kv put /saved yes
 old_id=$(b 1 cluster status -o json | jq -r .cluster_id)
-for i in 1 2; do
-	on "$i" 'systemctl stop blixard; cp -a /var/lib/blixard former'
-	install_wrappers "$i"
-done
+on 1 'blixard snapshot save backup.db >&2; cp /etc/blixard.key .; tar -c backup.db blixard.key' | on 3 'tar -x'
+for i in 1 2; do on "$i" 'systemctl stop blixard; cp -a /var/lib/blixard former'; done
+for i in 1 2 3; do install_wrappers "$i"; done
+
+echo "-- a restore on a new host"
+each_step 3 reinstall "blixard setup --restore backup.db --key blixard.key --name first" is_restored
+reinstall 3
 
 echo "-- a restore from the host's own directory, which the restore replaces"
-each_step 1 "blixard setup --restore /var/lib/blixard --replace" is_restored
+each_step 1 reset "blixard setup --restore /var/lib/blixard --replace" is_restored
 
 echo "-- a join"
 line=$(b 1 setup -o json | jq -r .line)
-each_step 2 "$line --replace" has_joined
+each_step 2 reset "$line --replace" has_joined
 
 echo "-- no run takes a directory that is being replaced for an empty one"
 reset 1
@@ -90,4 +99,4 @@ on 1 'mkdir failing; printf "#!/bin/sh\nexit 1\n" >failing/chown; chmod +x faili
 expect 1 "has failed" on 1 'PATH=/root/failing:$PATH blixard setup --restore /var/lib/blixard --replace'
 expect 0 "would complete the new member" b 1 setup --dry-run
 expect 0 "complete the new member" b 1 setup
-is_restored
+is_restored 1
