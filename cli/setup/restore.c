@@ -73,7 +73,10 @@ static const json_t *recover(struct setup *setup, bool is_confirmed)
 	struct ctx *ctx = setup->ctx;
 	const char *cluster = status_text(identity_in(setup, setup->data_dir), "cluster");
 	const char *from[BLX_RECOVER_MORE_MAX + 2]; /* one too many, for the library's error */
-	size_t count = opt_values(&ctx->args, OPT_RESTORE, from, COUNT(from));
+	const char *watermark = config_get(setup, "watermark");
+	size_t count = sources_add_watermark(from,
+		opt_values(&ctx->args, OPT_RESTORE, from, COUNT(from)),
+		watermark != NULL ? watermark : ctx_format(ctx, "%s.watermark", ctx->socket));
 	blx_member self = {.name = setup->name, .address = setup->address};
 	blx_recover_opts opts = {sizeof opts, from[0],
 		is_confirmed ? SETUP_NEW_DIR : SETUP_WORK_DIR "/none", setup->name,

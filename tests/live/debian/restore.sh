@@ -124,7 +124,8 @@ lost_quorum() {
 	expect 4 "start blixard.service again" setup 3 --restore /var/lib/blixard --restore /root/none --replace
 	until_true 60 b 3 kv get /without-n1
 	take_line 3 --restore /root/n1 --restore /var/lib/blixard --replace
-	[[ $printed == *"2 of 3 voters were read"* ]] || fail "the plan: $printed"
+	[[ $printed == *"2 of 3 voters were read"* && $printed == *"/var/lib/blixard has all that its watermark"* ]] ||
+		fail "the plan: $printed"
 	echo "-- a damaged member is replaced too"
 	host_in 1 sh -c 'echo garbage >/var/lib/blixard/member.json'
 	host_in 2 rm /var/lib/blixard/member.json /etc/blixard.key
