@@ -35,7 +35,8 @@
 /* A run that comes soon checks the health of at least this many nodes. */
 #define NODES_MIN 1024
 /* A gap in leader time excuses lapses for this multiple of its length, but at most for that many
- * leases. Leases outlast a shorter gap than half their length. */
+ * leases. Leases outlast a shorter gap than half their length, so one whose grace would be shorter
+ * than the lease excuses nothing. */
 #define GRACE_GAPS   4
 #define GRACE_LEASES 2
 
@@ -222,6 +223,7 @@ static void follow_gaps(struct blx__reconcile *reconcile, uint64_t now)
 		reconcile->grace_ns =
 			(reconcile->grace_ns > leader_ns ? reconcile->grace_ns : leader_ns) +
 			GRACE_GAPS * (uint64_t)gap_ns;
+		reconcile->grace_from_ns = leader_ns;
 	}
 	reconcile->ticked_ns = now;
 	reconcile->ticked_leader_ns = leader_ns;
@@ -237,7 +239,9 @@ static struct blx__probation_step judge_probation(struct blx__reconcile *reconci
 	struct blx__lease_history history = {
 		.grace_ns = (int64_t)reconcile->started_ns + node->lease_ms * BLX__NS_PER_MS};
 
-	if ((int64_t)reconcile->grace_ns > history.grace_ns) {
+	if ((int64_t)reconcile->grace_ns > history.grace_ns &&
+		(int64_t)(reconcile->grace_ns - reconcile->grace_from_ns) >=
+			node->lease_ms * BLX__NS_PER_MS) {
 		history.grace_ns = (int64_t)reconcile->grace_ns;
 	}
 	if (heard->lease_fault != NULL &&

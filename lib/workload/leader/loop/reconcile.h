@@ -97,7 +97,8 @@ struct blx__reconcile {
 	uint64_t ticked_ns;
 	uint64_t ticked_leader_ns;
 	uint64_t grace_ns;
-	uint64_t started_ns; /* the leader time of the first tick */
+	uint64_t grace_from_ns; /* the leader time of the last gap */
+	uint64_t started_ns;    /* the leader time of the first tick */
 	uint64_t looked_ns;
 	uint64_t pause_ns;  /* from then to the next run, without a change; 0: the default */
 	bool is_prepared;   /* the scene has read most records, in this term */
