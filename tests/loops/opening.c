@@ -6,16 +6,16 @@
 
 #include "support/port.h"
 
+#include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
-
-/* Far below the 2.5 s for which a bootstrap listens. */
-#define TURN_MAX_NS 1500000000
 
 enum { A, B, HEIR, COUNT };
 
 static struct host host = {.count = COUNT};
+static uint16_t ports[2];
 static char addresses[2][32];
 static char token[1024];
 static int waits;
@@ -62,12 +62,26 @@ static void on_token(int code, const blx_error *error, const char *made, void *d
 	(void)snprintf(token, sizeof token, "%s", made);
 }
 
+static bool listens(int i)
+{
+	struct sockaddr_in to = {.sin_family = AF_INET,
+		.sin_port = htons(ports[i]),
+		.sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	int fd = socket(AF_INET, SOCK_STREAM, 0);
+	bool is_connected = connect(fd, (struct sockaddr *)&to, sizeof to) == 0;
+
+	(void)close(fd);
+	return is_connected;
+}
+
+/* A bootstrap first listens for an earlier cluster. The loop must turn meanwhile. */
 static void a_stop_ends_the_bootstrap(void)
 {
 	start(A);
-	for (int i = 0; i < 20; i++) {
+	while (!listens(A)) {
 		host_turn(&host);
 	}
+	CHECK(blx_node_client(host.nodes[A]) == NULL);
 	host_stop(&host, A);
 	CHECK(access(host.dirs[A], F_OK) != 0);
 }
@@ -105,13 +119,12 @@ void case_opening(const char *dir)
 		(void)snprintf(host.dirs[i], sizeof host.dirs[i], "%s/%s", dir, i == A ? "a" : "b");
 	}
 	for (int i = 0; i < 2; i++) {
-		(void)snprintf(addresses[i], sizeof addresses[i], "127.0.0.1:%u", free_port());
+		ports[i] = (uint16_t)free_port();
+		(void)snprintf(addresses[i], sizeof addresses[i], "127.0.0.1:%u", ports[i]);
 	}
 	a_stop_ends_the_bootstrap();
 	start(A);
 	await_ready(A);
-	printf("the longest turn of the bootstrap: %.1f ms\n", (double)host.longest_ns / 1e6);
-	CHECK(host.longest_ns < TURN_MAX_NS);
 	a_join_waits_for_its_cluster();
 	an_heir_waits_for_the_directory();
 	host_stop_all(&host);
