@@ -100,6 +100,10 @@ enum sim_cause sim_cause_of_claim(
 					  blx__group_member_id(claim->member->node->group, name)) {
 		return SIM_CAUSE_SILENT;
 	}
+	/* blx_host_failover() waits for the fence, also if the host is alive. */
+	if (claim->node != NULL && claim->node->evicted) {
+		return SIM_CAUSE_SILENT;
+	}
 	return host != NULL ? sim_cause_of(judge, host, claim->unit) : SIM_CAUSE_EXIT;
 }
 
