@@ -75,13 +75,11 @@ visit 2
 echo "-- between the confirmations"
 b node confirm-off n3
 visit 3
-b node confirm-off n2
+b node confirm-off --former
 
 echo "-- after them, and after the services have started"
 visit 2
-until_true 150 runs_on 1 web
-b svc confirm-stopped keep || true # the confirmation of its host may have done that
-until_true 60 runs_on 1 keep
+for name in web keep; do until_true 60 runs_on 1 $name; done
 visit 2
 
 echo "-- an old majority runs them twice, and both sides say so"
@@ -113,9 +111,8 @@ until_true 30 alarm_is 3 1
 never_twice web keep
 
 echo "-- a false confirmation runs that service twice, and both sides say so"
-b node confirm-off n2
-until_true 150 svc_runs 1 web 'n[13]'
-b svc confirm-stopped keep || true
+b node confirm-off --former
+until_true 60 svc_runs 1 web 'n[13]'
 until_true 60 stays_twice_on
 for i in 1 2 3; do finds $i "critical split-brain: .*running twice: keep($|;)"; done
 never_twice web
