@@ -95,5 +95,7 @@ test('releases-scripts', find_program('scripts.sh'), args: 'c63cb984', env: rele
   depends: blixard_exe, suite: ['live', 'all'], timeout: 900)
 test('releases-own-keys', find_program('own_keys.sh'), args: '936b94f2', env: releases_env,
   depends: blixard_exe, suite: ['live', 'all'], timeout: 900)
+test('releases-split_brain', find_program('split_brain.sh'), args: 'eff856f0', env: releases_env,
+  depends: blixard_exe, suite: ['live', 'all'], timeout: 900)
 test('releases-first', find_program('first.py'), env: releases_env, depends: blixard_exe,
   suite: ['live', 'all'], timeout: 900)
