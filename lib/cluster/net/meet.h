@@ -32,7 +32,7 @@ struct blx__meet_list {
 };
 
 #define blx__meet_list_foreach(string, list)                                                       \
-	for (const char *string = (list)->strings; (string) < (list)->strings + (list)->len;       \
+	for (const char *(string) = (list)->strings; (string) < (list)->strings + (list)->len;     \
 		(string) += strlen(string) + 1)
 
 /* Leaves out a string that does not fit, or has a control character. */
