@@ -82,6 +82,22 @@ static bool is_yes(const char *value)
 	       strcasecmp(value, "on") == 0 || setup_is(value, "1");
 }
 
+/* A member that was set up by hand without services stays so, unless it is asked. So does the
+ * member that replaces it. */
+static bool stays_voter(struct setup *setup)
+{
+	const struct opt_args *args = &setup->ctx->args;
+
+	if (!setup->had_member || opt_flag(args, OPT_TRUST_CLUSTER)) {
+		return false;
+	}
+	if (setup->replaces) {
+		return !opt_flag(args, OPT_COPY_LIST);
+	}
+	return unit_is_enabled(SETUP_UNIT) && access(LIST_INSTALLED, F_OK) != 0 &&
+	       setup->invitation.token == NULL && !setup->restores;
+}
+
 void config_choose_services(struct setup *setup)
 {
 	const struct opt_args *args = &setup->ctx->args;
@@ -91,17 +107,7 @@ void config_choose_services(struct setup *setup)
 	if (services != NULL) {
 		setup->runs_services = is_yes(services);
 	} else {
-		/* A member that was set up by hand without services stays so, unless it is asked.
-		 */
-		bool was_voter =
-			setup->had_member && access(LIST_INSTALLED, F_OK) != 0 &&
-			!opt_flag(args, OPT_TRUST_CLUSTER) &&
-			(opt_flag(args, OPT_REPLACE) ? !opt_flag(args, OPT_COPY_LIST)
-						     : unit_is_enabled(SETUP_UNIT) &&
-							       setup->invitation.token == NULL &&
-							       !setup->restores);
-
-		setup->runs_services = !only_votes && !was_voter;
+		setup->runs_services = !only_votes && !stays_voter(setup);
 	}
 	REFUSE_IF(setup->ctx, only_votes && setup->runs_services,
 		"--voter-only: " SETUP_CONF " has \"services = %s\"; drain this node if it is one, "

@@ -207,6 +207,7 @@ static void join_again(struct setup *setup)
 	}
 	must(setup->ctx, rv);
 	setup->replaces = false;
+	config_choose_services(setup);
 	setup_note(
 		setup, "This host was in that cluster already. The line is for the other hosts.");
 }

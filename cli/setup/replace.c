@@ -101,9 +101,11 @@ static void move(struct setup *setup, const char *from, const char *to)
 
 static void copy_former(struct setup *setup)
 {
+	const char *copy = OLD_DRAFT "/data";
+
 	SETUP_RUN(setup, "rm", "-rf", OLD_DRAFT);
 	setup_must(setup, mkdir(OLD_DRAFT, 0700) == 0, "create", OLD_DRAFT);
-	SETUP_RUN(setup, "cp", "-a", in_data_dir(setup, "."), OLD_DRAFT "/data");
+	SETUP_RUN(setup, "cp", "-a", in_data_dir(setup, "."), copy);
 	move(setup, OLD_DRAFT, OLD_DIR);
 }
 
@@ -113,15 +115,17 @@ static void install_new(struct setup *setup)
 	const char *dir = in_data_dir(setup, ".");
 	const char *identity = in_data_dir(setup, IDENTITY);
 	const char *draft = in_data_dir(setup, IDENTITY ".new");
+	const char *new_dir = SETUP_NEW_DIR;
+	const char *new_identity = NEW_IDENTITY;
 
 	assert(exists(OLD_DIR));
 
 	setup_must(setup, unlink(identity) == 0 || errno == ENOENT, "remove", identity);
 	SETUP_RUN(setup, "sync", "-f", dir);
 	SETUP_RUN(setup, "find", dir, "-xdev", "-mindepth", "1", "-delete");
-	SETUP_RUN(setup, "find", SETUP_NEW_DIR, "-mindepth", "1", "-maxdepth", "1", "!", "-name",
+	SETUP_RUN(setup, "find", new_dir, "-mindepth", "1", "-maxdepth", "1", "!", "-name",
 		IDENTITY, "-exec", "cp", "-a", "-t", dir, "{}", "+");
-	SETUP_RUN(setup, "cp", "-a", NEW_IDENTITY, draft);
+	SETUP_RUN(setup, "cp", "-a", new_identity, draft);
 	SETUP_RUN(setup, "chown", "-R", "-h", "blixard:", dir);
 	move(setup, draft, identity);
 }
@@ -151,6 +155,10 @@ void replace_begin(struct setup *setup)
 void replace_commit(struct setup *setup)
 {
 	member_disconnect(setup);
+	/* A repeated run could not tell any more that the former member ran no services. */
+	if (setup->replaces && !setup->runs_services && config_get(setup, "services") == NULL) {
+		config_add(setup, "services", "no");
+	}
 	if (setup->replaces) {
 		unit_disable(setup, SETUP_UNIT);
 		(void)setup_change(setup, "move the content of %s to %s/data", setup->data_dir,

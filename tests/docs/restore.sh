@@ -4,7 +4,7 @@
 # Builds the site of docs/tutorial.md, destroys its three hosts, and types the restore of
 # docs/operate/recovery.md on newly installed ones. tests/live/debian/restore.sh has the other ways.
 # With "lists", the new hosts do not trust the cluster, as in the table of that page.
-# shellcheck source-path=SCRIPTDIR disable=SC2154 # dir is of lib.sh
+# shellcheck source-path=SCRIPTDIR disable=SC2154,SC2119 # dir is of lib.sh; each block is to succeed
 BLX_LIVE_DIR=/tmp
 here=$(realpath "$(dirname "$0")")
 . "$here/../live/lib.sh"

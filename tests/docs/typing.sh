@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# shellcheck shell=bash disable=SC2154,SC2016 # dir is of lib.sh, and page of the test; the hosts expand their commands
+# shellcheck shell=bash disable=SC2154,SC2016,SC2119,SC2120 # dir and page are of the test; the hosts expand their commands; EXIT is optional
 # Types the blocks of $page on the hosts of ../live/debian/fresh.sh. The array blocks has those that
 # have yet to run.
 

@@ -145,8 +145,10 @@ int blx_cluster_probe(const char *data_dir, uint32_t timeout_ms, char **ret_json
 			"probe a cluster: data_dir and ret_json must not be NULL");
 	}
 	members = blx__calloc(1, sizeof *members);
-	rv = members != NULL ? read_members(data_dir, members, error)
-			     : out_of_memory(data_dir, error);
+	if (members == NULL) {
+		return out_of_memory(data_dir, error);
+	}
+	rv = read_members(data_dir, members, error);
 	if (rv != 0) {
 		return rv;
 	}
