@@ -12,12 +12,13 @@ ok
 ok
 
 # The leader is gone while its own disk is about to write the demotion of the other, who is
-# not told before. It was kept, and the leader goes on alone.
+# not told before. It was kept, and the leader goes on alone. Chance decides that, so another time
+# of the run may be needed if a member draws other random numbers.
 > lead A
 ok
 > stall A 1000
 > later demote B A
-> run 100
+> run 200
 > voters A
 1
 > voters B

@@ -1,5 +1,6 @@
 # A new member has no space for the leader's snapshot, and says so. When the snapshot fits after
-# all, the leader must hear that, or it would refuse writes because a majority is full.
+# all, the leader must hear that, or it would refuse writes because a majority is full. B must
+# connect after "disk free", and before it notices the space.
 
 > members 1
 > fill A 20 5
@@ -7,7 +8,7 @@ ok
 > join B A
 ok
 > disk fill B
-> run 3000
+> run 2800
 > disk free B
 > run 5000
 > promote B A

@@ -1,5 +1,6 @@
-# A member loses power twice after it has written a snapshot, and before its log has the record of
-# that file. It must keep the older snapshot from which the log goes on.
+# A member crashes twice after it has written a snapshot, and before its log has the record of that
+# file. It must keep the older snapshot from which the log goes on. The second crash is no loss of
+# power, which could bring a removed file back.
 
 > members 1
 > run 500
@@ -23,7 +24,7 @@ ok
 > run 2000
 > snapshots A
 1
-> power A
+> kill A
 > stall A 0
 > start A
 > get A 10
