@@ -94,6 +94,7 @@ CANCELED_BY = {
     "blx_client_enroll": "tests/unit/client/handle/test_join.c",
     "blx_client_open": "tests/unit/client/handle/test_remote.c",
     "blx_cluster_join": "tests/unit/cluster/embed/test_join.c",
+    "blx_cluster_probe": "tests/unit/cluster/embed/test_probe.c",
     "blx_node_leave": "it waits in calls that take a client, which are canceled here",
     "blx_node_ready_wait": "tests/unit/cluster/embed/test_first_start.c",
     "blx_node_stop": "a cancel does not end it",

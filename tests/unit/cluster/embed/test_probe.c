@@ -8,6 +8,7 @@
 #include <blixard/blixard.h>
 #include <jansson.h>
 #include <poll.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -87,6 +88,44 @@ Test(probe, takes_no_successor_at_the_same_address_for_a_voter, .init = begin, .
 Test(probe, knows_a_voter_without_a_key, .init = begin, .fini = end)
 {
 	probe_each_state(BLX_NODE_INSECURE_TRANSPORT);
+}
+
+static atomic_int probed = 1; /* the result of probe() */
+
+static int probe(blx_client *client, void *data, blx_error *why)
+{
+	char *text = NULL;
+	int rv = blx_cluster_probe(old_dir, READY_MS, &text, why);
+
+	blx_free(text);
+	return rv;
+}
+
+static void on_probed(int code, const blx_error *why, void *data)
+{
+	probed = code;
+}
+
+Test(probe, is_canceled_while_a_voter_is_silent, .init = begin, .fini = end)
+{
+	blx_node_opts opts = {sizeof opts, .data_dir = old_dir, .flags = BLX_NODE_HOST_LOOP};
+	blx_node *silent = NULL;
+	blx_op *op = NULL;
+
+	bootstrap(old_dir, 0);
+	stop();
+	OK(blx_node_create(&opts, &silent, &error));
+	OK(blx_node_start(silent, &error)); /* it listens, and never answers */
+	(void)snprintf(address, sizeof address, "127.0.0.1:%u", free_port());
+	bootstrap(new_dir, 0);
+	OK(blx_async(blx_node_client(node), probe, on_probed, NULL, &op, &error));
+	blx_op_cancel(op);
+	for (int i = 0; probed == 1 && i < READY_MS / 20; i++) {
+		(void)poll(NULL, 0, 10); /* between two polls */
+	}
+	cr_assert_eq(probed, BLX_ECANCELED);
+	blx_op_free(op);
+	blx_node_free(silent);
 }
 
 Test(probe, needs_a_member, .init = begin, .fini = end)
