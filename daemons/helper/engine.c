@@ -257,7 +257,8 @@ static bool names_accelerator(const struct runner *runner, const char *name)
 	const char *before = "";
 
 	for (size_t i = 0; i < json_array_size(runner->words); i++) {
-		const char *word = json_string_value(json_array_get(runner->words, i));
+		const char *value = json_string_value(json_array_get(runner->words, i));
+		const char *word = value != NULL ? value : "";
 		const char *list = strcmp(before, "-accel") == 0 ? word
 				   : strcmp(before, "-M") == 0 || strcmp(before, "-machine") == 0
 					   ? strstr(word, "accel=")

@@ -86,11 +86,13 @@ class Host(unittest.TestCase):
         templates = [path.stem for path in (NIX.parent / "data").glob("blixard-*@.service")]
         self.assertIn("blixard-drbd@", templates)
         for name in templates:
-            self.assertIs(self.host(f"systemd/services/{name}/restartIfChanged", microvms={"enable": True}), False, name)
+            restarts = self.host(f"systemd/services/{name}/restartIfChanged", microvms={"enable": True})
+            self.assertIs(restarts, False, name)
 
     def activation(self, **given):
         given.setdefault("services", {})["blixard"] = {"enable": True, "package": "/blixard"}
-        return evaluate("module.nix", {"systemd": {"package": "/systemd"}, **given}, "defined/system/activationScripts")[0]
+        given["systemd"] = {"package": "/systemd"}
+        return evaluate("module.nix", given, "defined/system/activationScripts")[0]
 
     def test_a_switch_keeps_the_users_that_the_host_has_made(self):
         scripts = self.activation(users={"mutableUsers": False})
@@ -132,7 +134,8 @@ class Guest(unittest.TestCase):
             "guest": {"enable": True}, "hypervisor": "qemu", "vcpu": 2, "mem": 512, "hotplugMem": 0,
             "balloon": False, "socket": "web.sock", "vsock": {"cid": None}, "volumes": [],
             "shares": [], "devices": [], "interfaces": [{"id": "vm-a", "type": "tap", "mac": MAC}],
-            "storeDisk": "/store.img", "firecracker": {"extraConfig": {}, "driveIoEngine": "Async"}, **microvm}}, path)[0]
+            "storeDisk": "/store.img", "firecracker": {"extraConfig": {}, "driveIoEngine": "Async"},
+            **microvm}}, path)[0]
 
     def facts(self, **microvm):
         command = self.guest("defined/microvm/declaredRunner/buildCommand", **microvm)
