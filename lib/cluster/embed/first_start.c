@@ -10,7 +10,7 @@
 #include "cluster/embed/lookout.h"
 #include "cluster/net/identity.h"
 #include "cluster/offline/bundle.h"
-#include "cluster/offline/lineage_file.h"
+#include "cluster/offline/ancestors_file.h"
 #include "cluster/raft/members.h"
 #include "core/base/error.h"
 #include "core/base/log.h"
@@ -110,7 +110,7 @@ static int refuse_dir(
 static int check_other_cluster(const blx_node_opts *opts, const struct blx__identity *own,
 	const struct blx__invite *invite, blx_error *error)
 {
-	if (!blx__lineage_file_has(
+	if (!blx__ancestors_file_has(
 		    &blx__files_posix, opts->data_dir, own->cluster_id, invite->cluster_id)) {
 		return refuse_dir(
 			opts, "its member is of another cluster than the token", "token", error);

@@ -12,7 +12,7 @@
 #include "cluster/net/keyring_file.h"
 #include "cluster/offline/cut_off.h"
 #include "cluster/offline/found.h"
-#include "cluster/offline/lineage_file.h"
+#include "cluster/offline/ancestors_file.h"
 #include "cluster/raft/members.h"
 #include "core/base/buf.h"
 #include "core/base/codec.h"
@@ -199,8 +199,8 @@ static int ask_locked(struct joining *joining, struct blx__buf *answer,
 		rv = secrets_write(joining->dir, ret_joined, error);
 	}
 	if (rv == 0) {
-		rv = blx__lineage_file_write(&blx__files_posix, joining->dir,
-			ret_joined->cluster_id, ret_joined->lineage, ret_joined->lineage_count,
+		rv = blx__ancestors_file_write(&blx__files_posix, joining->dir,
+			ret_joined->cluster_id, ret_joined->ancestors, ret_joined->ancestors_count,
 			error);
 	}
 	blx__files_posix.ops->close(lock);

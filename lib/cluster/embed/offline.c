@@ -15,12 +15,12 @@
 #include "cluster/offline/found.h"
 #include "cluster/net/identity.h"
 #include "cluster/offline/chores.h"
-#include "cluster/offline/lineage_file.h"
+#include "cluster/offline/ancestors_file.h"
 #include "cluster/offline/say.h"
 #include "cluster/offline/sources.h"
 #include "cluster/snapshot/snapshot.h"
 #include "store/kv/json.h"
-#include "store/record/cluster/lineage.h"
+#include "store/record/cluster/ancestors.h"
 #include "store/record/table/fields.h"
 #include "core/os/files.h"
 #include "core/os/uv_env.h"
@@ -366,15 +366,15 @@ static int recovery_plan(const struct recovery *recovery, char **ret_plan, blx_e
 	return 0;
 }
 
-static int lineage_write(const struct recovery *recovery, blx_error *error)
+static int ancestors_write(const struct recovery *recovery, blx_error *error)
 {
-	struct blx__lineage lineage;
+	struct blx__ancestors ancestors;
 
-	if (blx__lineage_read(blx__image_tree(recovery->image), &lineage) != 0) {
+	if (blx__ancestors_read(blx__image_tree(recovery->image), &ancestors) != 0) {
 		return blx__error_set(error, BLX_ENOMEM, "recover: out of memory");
 	}
-	return blx__lineage_file_write(&blx__files_posix, recovery->opts->data_dir,
-		recovery->cluster_id, (const uint8_t *)lineage.ids, lineage.count, error);
+	return blx__ancestors_file_write(&blx__files_posix, recovery->opts->data_dir,
+		recovery->cluster_id, (const uint8_t *)ancestors.ids, ancestors.count, error);
 }
 
 static int recovery_found(struct recovery *recovery, blx_error *error)
@@ -392,7 +392,7 @@ static int recovery_found(struct recovery *recovery, blx_error *error)
 		rv = blx__founders_key(&blx__files_posix, opts->data_dir, opts->name,
 			recovery->founders, opts->members_count, error);
 	}
-	rv = rv == 0 ? lineage_write(recovery, error) : rv;
+	rv = rv == 0 ? ancestors_write(recovery, error) : rv;
 	return rv == 0 ? blx__found(&recovery->found, error) : rv;
 }
 

@@ -2,7 +2,7 @@
 #include "cluster/offline/cut_off.h"
 
 #include "cluster/net/keyring_file.h"
-#include "cluster/offline/lineage_file.h"
+#include "cluster/offline/ancestors_file.h"
 #include "cluster/snapshot/dir.h"
 #include "core/base/mem.h"
 #include "core/os/tls/keys.h"
@@ -25,8 +25,8 @@ static bool is_of_dir(const char *name)
 {
 	static const char *const names[] = {"LOCK", "wal", "snapshots", MARKER, BLX__KEY_FILE,
 		BLX__KEY_FILE ".new", BLX__SECRET_FILE, BLX__SECRET_FILE ".new", BLX__KEYS_FILE,
-		BLX__KEYS_FILE ".new", BLX__EARLIER_FILE, BLX__LINEAGE_FILE,
-		BLX__LINEAGE_FILE ".new"};
+		BLX__KEYS_FILE ".new", BLX__EARLIER_FILE, BLX__ANCESTORS_FILE,
+		BLX__ANCESTORS_FILE ".new"};
 	const char *suffix = strrchr(name, '.');
 	size_t i;
 

@@ -8,7 +8,7 @@
 #include "store/kv/json.h"
 #include "store/kv/path.h"
 #include "store/machine/keeps.h"
-#include "store/record/cluster/lineage.h"
+#include "store/record/cluster/ancestors.h"
 #include "store/record/cluster/recover.h"
 #include "store/record/service/leftovers.h"
 #include "store/record/table/fields.h"
@@ -82,7 +82,7 @@ static char *note_text(const struct blx__image *image, struct blx__salvage_start
 		(json_int_t)meta->index, "from_term", (json_int_t)meta->term, "from_revision",
 		(json_int_t)meta->revision, "salt", salt);
 	text = json_object_set_new(root, "hosts", json_array()) == 0 &&
-			       blx__lineage_pass_on(blx__image_tree(image), root) == 0 &&
+			       blx__ancestors_pass_on(blx__image_tree(image), root) == 0 &&
 			       blx__image_each_item(image, blx__recovery_add_host,
 				       json_object_get(root, "hosts")) == 0
 		       ? blx__json_text(root, JSON_COMPACT)

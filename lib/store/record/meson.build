@@ -3,7 +3,7 @@ lib_record = static_library('blx-record',
   files(
     'cluster/acl.c', 'cluster/exempt.c', 'cluster/failover_times.c', 'cluster/health_limits.c',
     'cluster/checkpoint_record.c', 'cluster/lease_record.c',
-    'cluster/lineage.c', 'cluster/pair_names.c', 'cluster/promote.c',
+    'cluster/ancestors.c', 'cluster/pair_names.c', 'cluster/promote.c',
     'cluster/recover.c', 'cluster/release.c', 'cluster/setting_text.c',
     'cluster/fence_agent.c', 'cluster/settings.c', 'cluster/zone.c',
     'deployment/copy.c', 'deployment/deployment.c', 'deployment/deployment_fields.c',

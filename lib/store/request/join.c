@@ -109,8 +109,8 @@ int blx__join_get(const void *data, size_t len, struct blx__join *ret_join)
 }
 
 /* Bits for the optional parts of an answer. */
-#define HAS_SECRET  1
-#define HAS_LINEAGE 2
+#define HAS_SECRET    1
+#define HAS_ANCESTORS 2
 
 void blx__joined_put(struct blx__buf *buf, const struct blx__joined *joined)
 {
@@ -118,14 +118,14 @@ void blx__joined_put(struct blx__buf *buf, const struct blx__joined *joined)
 	blx__buf_append(buf, joined->cluster_id, BLX__JOIN_CLUSTER_LEN);
 	blx__put_text(buf, joined->cluster);
 	blx__put_u8(buf, (joined->has_secret ? HAS_SECRET : 0) |
-				 (joined->lineage_count > 0 ? HAS_LINEAGE : 0));
+				 (joined->ancestors_count > 0 ? HAS_ANCESTORS : 0));
 	if (joined->has_secret) {
 		blx__buf_append(buf, joined->secret, BLX__SECRET_LEN);
 	}
-	if (joined->lineage_count > 0) {
-		blx__put_u8(buf, joined->lineage_count);
-		blx__buf_append(buf, joined->lineage,
-			(size_t)joined->lineage_count * BLX__JOIN_CLUSTER_LEN);
+	if (joined->ancestors_count > 0) {
+		blx__put_u8(buf, joined->ancestors_count);
+		blx__buf_append(buf, joined->ancestors,
+			(size_t)joined->ancestors_count * BLX__JOIN_CLUSTER_LEN);
 	}
 	blx__buf_append(buf, joined->rest, joined->rest_len);
 }
@@ -143,14 +143,14 @@ int blx__joined_get(const void *data, size_t len, struct blx__joined *ret_joined
 	if (joined.has_secret) {
 		get_into(&reader, joined.secret, BLX__SECRET_LEN);
 	}
-	if ((parts & HAS_LINEAGE) != 0) {
-		joined.lineage_count = blx__get_u8(&reader);
-		joined.lineage =
-			blx__get_raw(&reader, (size_t)joined.lineage_count * BLX__JOIN_CLUSTER_LEN);
+	if ((parts & HAS_ANCESTORS) != 0) {
+		joined.ancestors_count = blx__get_u8(&reader);
+		joined.ancestors = blx__get_raw(
+			&reader, (size_t)joined.ancestors_count * BLX__JOIN_CLUSTER_LEN);
 	}
 	joined.rest_len = blx__reader_left(&reader);
 	joined.rest = blx__get_raw(&reader, joined.rest_len);
-	if (!blx__reader_done(&reader) || parts > (HAS_SECRET | HAS_LINEAGE)) {
+	if (!blx__reader_done(&reader) || parts > (HAS_SECRET | HAS_ANCESTORS)) {
 		return BLX_EPROTO;
 	}
 	*ret_joined = joined;

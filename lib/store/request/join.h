@@ -57,9 +57,9 @@ struct blx__joined {
 	bool has_secret; /* only over an encrypted connection */
 	uint8_t secret[BLX__SECRET_LEN];
 	/* Borrowed. The ids of the clusters that this one was recovered from, one after the other
-	 * (record/cluster/lineage.h). Only for a member, and from cluster version 7 on. */
-	const uint8_t *lineage;
-	uint8_t lineage_count;
+	 * (record/cluster/ancestors.h). Only for a member, and from cluster version 7 on. */
+	const uint8_t *ancestors;
+	uint8_t ancestors_count;
 	/* A new member gets the keys of the others here (net/keyring.h). A client gets the list of
 	 * members, as blx__host_put() writes it. Borrowed. */
 	const uint8_t *rest;

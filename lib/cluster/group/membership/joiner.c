@@ -8,7 +8,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
-#include "store/record/cluster/lineage.h"
+#include "store/record/cluster/ancestors.h"
 #include "store/request/invite.h"
 
 #include <string.h>
@@ -49,14 +49,14 @@ static void answer(struct blx__joins *joins, struct blx__request *request,
 	struct blx__response response = {.code = 0};
 	struct blx__buf rest;
 	struct blx__buf body;
-	struct blx__lineage lineage = {.count = 0};
+	struct blx__ancestors ancestors = {.count = 0};
 	int rv = member != NULL && blx__machine_version(blx__group_machine(group)) >=
-					   BLX__FORMAT_LINEAGE
-			 ? blx__lineage_read(blx__group_inside(group).tree, &lineage)
+					   BLX__FORMAT_ANCESTORS
+			 ? blx__ancestors_read(blx__group_inside(group).tree, &ancestors)
 			 : 0;
 
-	joined.lineage = (const uint8_t *)lineage.ids;
-	joined.lineage_count = (uint8_t)lineage.count;
+	joined.ancestors = (const uint8_t *)ancestors.ids;
+	joined.ancestors_count = (uint8_t)ancestors.count;
 	blx__buf_init(&rest);
 	blx__buf_init(&body);
 	memcpy(joined.cluster_id, group->info.identity->cluster_id, sizeof joined.cluster_id);
