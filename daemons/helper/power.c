@@ -117,9 +117,9 @@ static int press_buttons(struct qemu *qemu)
 		"qcode", "data", "delete"));
 }
 
+/* QEMU 7.2 can hang for good if a command arrives while it exits, so the steps are rare. */
 static int shutdown_step(struct qemu *qemu, void *data)
 {
-	int64_t *press_at_ms = data;
 	int rv;
 
 	if (!qemu_is(qemu, "running")) {
@@ -132,8 +132,8 @@ static int shutdown_step(struct qemu *qemu, void *data)
 		return rv;
 	}
 	rv = qemu_watch(qemu);
-	if (rv == 0 && now_ms() >= *press_at_ms) {
-		*press_at_ms = now_ms() + PRESS_AGAIN_MS;
+	if (rv == 0) {
+		qemu->next_ms = now_ms() + PRESS_AGAIN_MS;
 		rv = press_buttons(qemu);
 	}
 	return rv != 0 ? rv : QEMU_AGAIN;
@@ -141,12 +141,11 @@ static int shutdown_step(struct qemu *qemu, void *data)
 
 int vm_shutdown(struct vm *vm)
 {
-	int64_t press_at_ms = 0;
 	struct qemu qemu;
 	int rv = qemu_init(&qemu, vm);
 
 	if (rv == 0 && qemu.runner.qmp[0] != 0) {
-		rv = qemu_repeat(&qemu, shutdown_step, &press_at_ms);
+		rv = qemu_repeat(&qemu, shutdown_step, NULL);
 	} else if (rv == 0 && api_is_offered(&qemu.runner)) {
 		rv = api_shutdown(vm, &qemu.runner, qemu.deadline_ms);
 	}

@@ -230,6 +230,16 @@ static int step_once(struct qemu *qemu, qemu_step *step, void *data)
 	return rv == BLX_ECONNECT && qemu->process >= 0 ? QEMU_AGAIN : rv;
 }
 
+static int await_next_step(const struct qemu *qemu)
+{
+	struct request *request = qemu->vm->request;
+	int64_t until_ms = qemu->next_ms < qemu->deadline_ms ? qemu->next_ms : qemu->deadline_ms;
+	int64_t left_ms = until_ms - now_ms();
+
+	(void)pidfd_wait(qemu->process, request->in, left_ms > PAUSE_MS ? (int)left_ms : PAUSE_MS);
+	return request_wait(request, 0);
+}
+
 int qemu_repeat(struct qemu *qemu, qemu_step *step, void *data)
 {
 	struct request *request = qemu->vm->request;
@@ -240,7 +250,7 @@ int qemu_repeat(struct qemu *qemu, qemu_step *step, void *data)
 			request_text(request, "verb"), qemu->vm->name);
 	}
 	while ((rv = step_once(qemu, step, data)) == QEMU_AGAIN) {
-		rv = request_wait(request, PAUSE_MS);
+		rv = await_next_step(qemu);
 		if (rv != 0 || has_ended(qemu)) {
 			return rv;
 		}

@@ -34,6 +34,7 @@ struct qemu {
 	struct runner runner;
 	int64_t epoch; /* of the request */
 	int64_t deadline_ms;
+	int64_t next_ms; /* a step may set when the next one is due, unless that QEMU ends before */
 	bool is_awaited; /* a QEMU that does not listen yet is no failure */
 	int process;     /* a pidfd of the QEMU whose end is awaited; -1: none */
 

@@ -66,6 +66,7 @@ class ExecStop(WithGuest):
         (self.vm / "late.sock").rename(self.vm / "guest.sock")
         until(lambda: qemu.commands.count("system_powerdown") == 2)
         self.assertIsNone(stop.poll())
+        self.assertEqual(qemu.commands.count("query-status"), 2)  # each command risks a hang of a QEMU that exits
         qemu.end()
         self.assertEqual(stop.wait(), 0)
 
