@@ -20,7 +20,7 @@ static void on_timeout(int number)
 {
 	static const char message[] = "the guest has not shut down in time, and is killed\n";
 
-	(void)write_all(STDERR_FILENO, message, sizeof message - 1);
+	(void)!write(STDERR_FILENO, message, sizeof message - 1);
 	_exit(EXIT_FAILURE);
 }
 

@@ -13,13 +13,19 @@ import time
 from pathlib import Path
 
 import programs
-from machine import CHEAP_KERNEL, Failure, Machine
+from machine import CHEAP_KERNEL, CPU, Failure, Machine
 from rig import FAILED_AFTER, LEASE, Rig, each
 
 SCENARIOS = {path.stem: runpy.run_path(str(path)) for path in sorted(Path(__file__).parent.glob("scenarios/*.py"))}
 REPORT = """set +e; journalctl -o short-precise; dmesg | tail -n 100; ps -N --ppid 2 -o pid,stat,wchan:20,args
 tail -n 60 /var/log/postgresql/*; cat /proc/drbd
-for verb in doctor 'svc ls' 'node ls' 'svc status postgres'; do blixard $verb 2>&1; done; :"""
+for verb in doctor 'svc ls' 'node ls' 'svc status postgres' 'vm ls'; do blixard $verb 2>&1; done; :"""
+
+
+def lacking(scenario):
+    """The program that it takes from this machine, if that is not on PATH."""
+    program = scenario.get("PROGRAM")
+    return program if program and not shutil.which(program) else None
 
 
 def find_scenario(word):
@@ -28,6 +34,8 @@ def find_scenario(word):
     scenario = runpy.run_path(name) if name.endswith(".py") and Path(name).is_file() else SCENARIOS.get(name)
     if not scenario:
         raise argparse.ArgumentTypeError(f'unknown scenario "{name}"; choose from {", ".join(SCENARIOS)}')
+    if lacking(scenario):
+        raise argparse.ArgumentTypeError(f"{name} needs {lacking(scenario)} on PATH")
     known = scenario.get("EVENTS", [])
     events = chosen.split(",") if chosen else known
     for event in events:
@@ -107,7 +115,7 @@ def prepare_cluster(arguments, rig, logs):
             rig.install(packed)
         rig.form_cluster()
 
-    inputs = [(arguments.cache / "image" / "inputs").read_text(), str(arguments.cache), CHEAP_KERNEL,
+    inputs = [(arguments.cache / "image" / "inputs").read_text(), str(arguments.cache), CHEAP_KERNEL, CPU,
               subprocess.check_output(["qemu-system-x86_64", "--version"]),
               *map(inspect.getsource, (Machine.make_disks, Machine.qemu_command, Rig.boot))]
     inputs = [snapshot(booted, inputs, rig.boot, rig, logs), packed and hashlib.sha256(packed).digest(),
@@ -117,7 +125,8 @@ def prepare_cluster(arguments, rig, logs):
 
 
 def run(arguments, disks, logs):
-    scenarios = arguments.scenarios or [find_scenario(name) for name in SCENARIOS]
+    left_out = [] if arguments.scenarios else [name for name in SCENARIOS if lacking(SCENARIOS[name])]
+    scenarios = arguments.scenarios or [find_scenario(name) for name in SCENARIOS if name not in left_out]
     passed = 0
     rig = Rig(arguments.cache, disks, logs)
     try:
@@ -131,6 +140,8 @@ def run(arguments, disks, logs):
             scenario(rig, *further)
             rig.settle()
             passed += 1
+    for name in left_out:
+        print(f"-- {name} is left out: {lacking(SCENARIOS[name])} is not on PATH")
     print(f"{passed} passed, {len(scenarios) - passed} failed")
     return int(passed < len(scenarios))
 

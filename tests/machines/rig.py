@@ -6,7 +6,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from machine import PATIENCE, Machine, check, cut_power, make_switches, wait_for
+from machine import CLUSTER, PATIENCE, Machine, check, cut_power, make_switches, wait_for
 from observer import Observer
 
 # In seconds. A shorter lease expires without a fault when the emulated CPUs get little time.
@@ -169,14 +169,14 @@ class Rig:
         print(f"   {old.machine} until {old.last - began:+.1f} s, {new.machine} from {new.first - began:+.1f} s")
         return old, began
 
-    def serve_storage(self):
-        """n3 exports /srv/shared over the cluster's link, and both hosts mount it there."""
-        self.n3.write("/etc/exports", "/srv/shared 10.0.0.0/24(rw,sync,no_root_squash,no_subtree_check,fsid=0)\n")
+    def serve_storage(self, link=CLUSTER):
+        """n3 exports /srv/shared over that link, and both hosts mount it there."""
+        self.n3.write("/etc/exports", f"/srv/shared 10.0.{link}.0/24(rw,sync,no_root_squash,no_subtree_check,fsid=0)\n")
         self.n3.write("/etc/nfs.conf.d/rig.conf", NFS_SETTINGS)
         self.n3.run("mkdir -p /srv/shared")
         self.start_storage()
         each(self.hosts, lambda host: host.run(
-            "mkdir -p /srv/shared; mountpoint -q /srv/shared || mount -t nfs4 -o hard n3:/ /srv/shared"))
+            f"mkdir -p /srv/shared; mountpoint -q /srv/shared || mount -t nfs4 -o hard 10.0.{link}.3:/ /srv/shared"))
 
     def start_storage(self):
         self.n3.run("systemctl start nfs-server")
