@@ -45,7 +45,8 @@ class Api(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
     def do_PUT(self):
-        is_button = (self.path, self.rfile.read(int(self.headers.get("Content-Length", 0))).replace(b" ", b"")) == BUTTON
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        is_button = (self.path, body.replace(b" ", b"")) == BUTTON
         vcpu.presses += is_button
         self.send_response_only(204 if is_button else 400)
         self.end_headers()

@@ -5,7 +5,7 @@
 A script stands for the hypervisor and its guest. The guest counts its boots in each writable volume
 and share, and appends "PATH COUNT HOST" to a ledger. So a guest that gets an empty or outdated volume
 repeats a count. cloud-hypervisor and Firecracker continue as fake_vmm.py. Nothing answers at the others'
-sockets. The command lines are those of microvm.nix 71beea00; with --real, tests/machines gives them to the real programs.
+sockets. The command lines follow microvm.nix 71beea00. With --real, tests/machines gives them to the real programs.
 
     mock_runners.py STORE NAME HYPERVISOR [--volume IMAGE]... [--share SOURCE]... [--ledger FILE]
 """
@@ -233,12 +233,14 @@ exec {rest}
 
 def shutdown_script(m):
     """Each asks once. Only that for cloud-hypervisor waits until the guest has shut down."""
+    if m.is_real:
+        return "#!/bin/sh\n"  # the machines have neither curl nor socat, so only the helper asks
     curl = f"curl -s --unix-socket {m.name}.sock -X PUT http://localhost"
     wait = 'while kill -0 "$MAINPID" 2>/dev/null; do sleep 0.5; done'
     return "#!/bin/sh\n" + {
         "cloud-hypervisor": f"{curl}/api/v1/vm.power-button\n{wait}\n",
         "firecracker": f"""{curl}/actions -d '{{ "action_type": "SendCtrlAltDel" }}'\n""",
-    }.get(m.hypervisor, "" if m.is_real else '[ -z "$MAINPID" ] || kill "$MAINPID"\n')
+    }.get(m.hypervisor, '[ -z "$MAINPID" ] || kill "$MAINPID"\n')
 
 
 def run_script(m, put):

@@ -20,7 +20,7 @@ class WithGuest(Bench):
         return process
 
     def boot(self, hypervisor):
-        self.link("booted", mock_runners.write(self.root / "store", mock_runners.Machine("web", hypervisor), os.urandom(4).hex()))
+        self.link("booted", mock_runners.write(self.root / "store", mock_runners.Machine("web", hypervisor)))
         guest = self.spawn("booted/bin/microvm-run", stdout=subprocess.PIPE)
         self.assertEqual(guest.stdout.readline(), "guest: boots\n")
         return guest

@@ -24,7 +24,7 @@ class Boot:
 
 
 def judge(text):
-    """Returns the boots of a ledger without its empty bytes. Each must have all its steps in a row, with the right digests."""
+    """Returns the boots of a ledger without its empty bytes. Each needs all its steps, with the right digests."""
     boots = []
     for entry in text.splitlines():
         name, *rest = entry.split()

@@ -16,7 +16,8 @@ PATIENCE = int(os.environ.get("BLX_PATIENCE", "300"))  # seconds for anything th
 # Some virtual machines have a /dev/kvm without the CPU's support, on which a guest never boots.
 HAS_KVM = os.access("/dev/kvm", os.W_OK) and {"vmx", "svm"} & set(Path("/proc/cpuinfo").read_text().split())
 ACCELERATOR = "kvm" if HAS_KVM else "tcg"
-# The emulation has AMD's virtualization, so a guest can load kvm_amd. Firecracker needs XSAVE. The last four speed up TLS.
+# The emulation has AMD's virtualization, so a guest can load kvm_amd. Firecracker needs XSAVE.
+# The last four flags speed up TLS.
 CPU = "host" if HAS_KVM else "qemu64,+svm,+npt,+xsave,+xsaveopt,+rdrand,+aes,+pclmulqdq,+ssse3,+sse4.1"
 # With random addresses, QEMU would translate a program again for each process.
 CHEAP_KERNEL = ("no_timer_check mitigations=off cryptomgr.notests norandmaps init_on_alloc=0 audit=0 nowatchdog "

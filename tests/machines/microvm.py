@@ -16,8 +16,9 @@ from programs import add
 from rig import BLIXARD, each
 
 PACKAGES = ["nfs-kernel-server", "python3", "qemu-system-x86"]
-EVENTS = ["stop", "restart", "systemctl", "early_stop", "deaf", "crash", "halt", "cold", "drain", "copy_disks", "reboot",
-          "power_cut", "local_power_cut", "partition", "deaf_partition"]  # those that each hypervisor supports
+EVENTS = ["stop", "restart", "systemctl", "early_stop", "deaf", "crash", "halt", "cold", "drain", "copy_disks",
+          "reboot", "power_cut", "local_power_cut", "partition", "deaf_partition"]  # of each hypervisor
+PATHS = {"shared": "/srv/shared/disk.img", "local": "/srv/vms/disk.img", "share": "/srv/shared/files"}
 HERE = Path(__file__).resolve().parent
 STOP_TIMEOUT, MEMORY = 15, 160
 MODULES = ["virtio_mmio", "virtio_pci", "virtio_blk", "virtiofs", "button", "evdev"]
@@ -51,7 +52,7 @@ class Vm:
     def __init__(self, rig, storage):
         self.rig, self.name = rig, storage
         self.unit = f"microvm@{self.name}"
-        self.path = {"shared": "/srv/shared/disk.img", "local": "/srv/vms/disk.img", "share": "/srv/shared/files"}[storage]
+        self.path = PATHS[storage]
         self.file = self.path + "/ledger" * (storage == "share")
         self.host = rig.n1
 
@@ -84,7 +85,8 @@ class Vm:
     def order(self, word):
         before = self.journal(self.host).count("guest: obeys")
         self.host.run(f"printf {word} 1<>{self.file}")
-        wait_for(f"the guest to obey {word}", lambda: self.journal(self.host).count("guest: obeys") > before, interval=1)
+        wait_for(f"the guest to obey {word}", lambda: self.journal(self.host).count("guest: obeys") > before,
+                 interval=1)
 
     def wait_for_steps(self, boots, steps=5):
         """Until the ledger has just that many boots, and the last one has that many steps."""
@@ -286,7 +288,7 @@ class Site:
         vm.boots_again(lambda: vm.ask("migrate", f"--to {vm.other} --wait"), vm.other)
         vm.stop()
         for host in self.rig.hosts:
-            wait_for(f"the end of virtiofsd on {host}", lambda host=host: host.attempt("pgrep virtiofsd")[0] == 1, 30, 1)
+            wait_for(f"virtiofsd to end on {host}", lambda host=host: host.attempt("pgrep virtiofsd")[0] == 1, 30, 1)
 
     def reboot(self):
         vm = self.started()

@@ -100,7 +100,7 @@ static bool is_used(off_t at)
 static void put(off_t at, const char *entry)
 {
 	memset(sector, 0, SECTOR);
-	memcpy(sector, entry, strlen(entry));
+	(void)snprintf(sector, SECTOR, "%s", entry);
 	if (pwrite(ledger, sector, SECTOR, at * SECTOR) != SECTOR || fdatasync(ledger) != 0) {
 		err(1, "write the ledger");
 	}
