@@ -35,10 +35,14 @@ CIRCLES = {
         "one raft_io; each file has one fault of libraft, and enters and leaves by guard.c",
     frozenset("workload/leader/decide/place/address workload/leader/decide/hand workload/leader/decide/scene/scene "
               "workload/leader/decide/stay workload/leader/decide/uses "
-              "workload/leader/decide/namesakes".split()):
+              "workload/leader/decide/namesakes workload/leader/decide/recovery "
+              "workload/leader/decide/place/newer_data".split()):
         "each write of a service names its hosts by their members, and forgetting a host is a step; "
         "one step: it takes its unit and its address and writes its use, and a use that differs begins a step; "
-        "the scene asks whether a service stays, and the steps of one that stays read the scene",
+        "the scene asks whether a service stays, and the steps of one that stays read the scene; "
+        "one file has the state of a recovery, which the scene and the steps ask, and the step that ends it",
+    frozenset("cluster/member/related cluster/member/related_alarm cluster/member/related_dial".split()):
+        "one detector: its tick dials and logs, a connection reports what it has heard, and both use the own report",
     frozenset("cluster/shard/planner cluster/shard/removal cluster/shard/removal_v5".split()):
         "a removal writes maps by the planner, which below cluster version 6 asks the removal who is leaving",
     frozenset("workload/leader/decide/copies/copies workload/leader/decide/copies/rollout".split()):
