@@ -191,8 +191,7 @@ void blx__host_metrics(const struct blx__overseer *overseer, struct blx__metrics
 				? (int64_t)(agent->lease_until_ns - now)
 				: 0);
 	}
-	blx__metric_counter(out, "guard_stops_total",
-		overseer->steward->lapses + blx__steward_has_lapsed(overseer->steward),
+	blx__metric_counter(out, "guard_stops_total", agent->lapses + blx__agent_is_in_lapse(agent),
 		"Times that the host lease expired here, so that the guard stopped all exclusive "
 		"services.");
 	blx__metric_counter(out, "fenced_moves_total", overseer->takings,

@@ -425,6 +425,12 @@ static void lose_systemd(char **args)
 	host_of(args[0])->web.is_due = true;
 }
 
+static void regain_systemd(char **args)
+{
+	host_of(args[0])->is_unreachable = false;
+	host_of(args[0])->web.is_due = true;
+}
+
 static void lag(char **args)
 {
 	host_of(args[0])->lags = true;
@@ -477,6 +483,7 @@ static const struct script_command phrases[] = {
 	{"when the member of * restarts", restart_member},
 	{"when the member of * is upgraded to version *", upgrade_member},
 	{"when the member of * loses its systemd", lose_systemd},
+	{"when the member of * gets its systemd back", regain_systemd},
 	{"when the replicas on * lag", lag},
 	{"when the replica of group 0 on * lags", lag_in_system},
 	{"when the replicas on * catch up", catch_up},

@@ -196,6 +196,8 @@ struct blx__agent {
 	uint64_t polled_ns;      /* when all its units were last compared with their records */
 	uint64_t lease_ns;       /* length of this host's lease */
 	uint64_t lease_until_ns; /* 0: no lease so far */
+	uint64_t first_until_ns; /* of the first lease that the guard has got; 0: none so far */
+	uint64_t lapses;         /* leases that had expired when the guard got the next one */
 	bool has_found_lapse;    /* of the previous process, whose leases it does not know */
 	bool held;               /* the guard and the gate know which units may run */
 	bool holding;            /* they are being told; nothing else is done meanwhile */
@@ -255,6 +257,9 @@ static inline bool blx__agent_owes_hold(const struct blx__agent *agent)
 	return agent->lease_until_ns != 0 &&
 	       (!agent->held || agent->held_until_ns < agent->lease_until_ns);
 }
+
+/* Returns whether the guard has got a lease from this process, and the last one has expired. */
+bool blx__agent_is_in_lapse(const struct blx__agent *agent);
 
 /* Call when the role of the cluster may have changed. Unless it is the primary, the agent closes
  * the gate, stops all units, and writes nothing. A promotion must change the record of each

@@ -543,12 +543,11 @@ static void observe_readiness(
 	view->paused = view->paused != NULL && has_host_reports(tree) ? view->paused : NULL;
 }
 
-/* A process that gets its first lease late has been without one in the leader's eyes too, and that
- * lapse must not count twice. */
-static bool has_lease_soon(const struct blx__agent *agent)
+/* Afterwards the leader could not tell a lapse of the previous process from a new one. */
+static bool is_in_first_lease(const struct blx__agent *agent)
 {
-	return agent->lease_until_ns != 0 &&
-	       agent->ops->mono_ns(agent->data) - agent->begun_ns < agent->lease_ns / 2;
+	return agent->first_until_ns == 0 ||
+	       agent->ops->mono_ns(agent->data) < agent->first_until_ns;
 }
 
 static void poll_machine(struct blx__agent_entry *entry, const struct blx__tree *tree,
@@ -556,7 +555,7 @@ static void poll_machine(struct blx__agent_entry *entry, const struct blx__tree 
 {
 	blx__agent_send(entry, &(struct blx__lifecycle_event){.kind = BLX__ON_POLL, .view = view},
 		ret_step);
-	if (ret_step->shows_lapse && has_lease_soon(entry->agent)) {
+	if (ret_step->shows_lapse && is_in_first_lease(entry->agent)) {
 		entry->agent->has_found_lapse = true;
 	}
 	if (ret_step->finds_restart_done) {

@@ -43,12 +43,35 @@ static void note_lapse(struct blx__agent *agent)
 	}
 }
 
+bool blx__agent_is_in_lapse(const struct blx__agent *agent)
+{
+	return agent->first_until_ns != 0 && !agent->stands_down &&
+	       agent->held_until_ns <= agent->ops->mono_ns(agent->data);
+}
+
+/* Only the guard's time stops units, so a renewal that came in time proves nothing. */
+static void count_lapse(struct blx__agent *agent)
+{
+	if (agent->hold_until_ns > agent->held_until_ns && blx__agent_is_in_lapse(agent)) {
+		uint64_t ago_ns = agent->ops->mono_ns(agent->data) - agent->held_until_ns;
+
+		agent->lapses++;
+		blx__log(BLX__LOG_WARN, "agent",
+			"%s: has a host lease again; the last one expired %llu ms ago", agent->node,
+			(unsigned long long)(ago_ns / BLX__NS_PER_MS));
+	}
+	if (agent->first_until_ns == 0 && agent->lease_until_ns != 0) {
+		agent->first_until_ns = agent->hold_until_ns;
+	}
+}
+
 void blx__agent_note_held(struct blx__agent *agent, const blx_error *error)
 {
 	agent->held = error->code == 0;
 	if (!agent->held) {
 		agent->hold_due = true;
 	} else {
+		count_lapse(agent);
 		agent->held_until_ns = agent->hold_until_ns;
 		note_lapse(agent);
 		blx__guard_time_note(&agent->guard_time, agent->hold_until_ns,

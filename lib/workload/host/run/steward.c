@@ -4,7 +4,6 @@
 #include "core/base/assert.h"
 #include "workload/host/check/bound.h"
 #include "core/base/format.h"
-#include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "core/os/suspension.h"
@@ -309,15 +308,6 @@ static void take_effect(struct blx__steward *steward)
 	if (!blx__catalog_is_sharded(blx__group_info(steward->group)->catalog)) {
 		blx__catalog_confirm(blx__group_info(steward->group)->catalog, BLX__SYSTEM_GROUP);
 	}
-	if (blx__steward_has_lapsed(steward)) {
-		steward->lapses++;
-		blx__log(BLX__LOG_WARN, "agent",
-			"%s: has a host lease again; the last one expired %llu ms ago",
-			blx__group_own_name(steward->group),
-			(unsigned long long)((blx__group_now_ns(steward->group) -
-						     steward->agent.lease_until_ns) /
-					     BLX__NS_PER_MS));
-	}
 	blx__lease_length_grant(&steward->length, steward->sent_ns);
 	blx__agent_lease(&steward->agent, steward->sent_ns + steward->length.granted_ns);
 	steward->agent_due = true;
@@ -420,7 +410,9 @@ static void renew(struct blx__steward *steward)
 	PRE(steward->units != NULL);
 
 	lease_ns = blx__lease_length_next(&steward->length);
+	/* A member that keeps crashing may not live to tell of a lapse later. */
 	due = facts.is_resuming || blx__steward_v5_retracts(steward) ||
+	      blx__steward_lapses_to_tell(steward) != steward->told_lapses ||
 	      now - steward->sent_ns >= lease_ns / ASKS_A_LEASE ||
 	      steward->length.renewed_ns + steward->length.granted_ns < now + lease_ns / 2;
 	/* Until the first lease, that of the previous process counts, which may be longer. */

@@ -94,7 +94,6 @@ struct blx__steward {
 	uint64_t sent_ns;
 	bool confirmed; /* renewed, but the replica has not reached confirmed_revision yet */
 	uint64_t confirmed_revision;
-	uint64_t lapses; /* leases that had expired when the next one came */
 	/* blx__steward_lapses_to_tell(), as of the last renewal that was answered, and that was
 	 * sent. */
 	uint64_t told_lapses;
@@ -156,7 +155,7 @@ bool blx__steward_has_lapsed(const struct blx__steward *steward);
 /* Returns the lapses that this process knows of, with that of the previous process. */
 static inline uint64_t blx__steward_lapses_to_tell(const struct blx__steward *steward)
 {
-	return steward->lapses + steward->agent.has_found_lapse;
+	return steward->agent.lapses + steward->agent.has_found_lapse;
 }
 
 /* In steward_status.c. The facts borrow from the steward. */
