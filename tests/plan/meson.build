@@ -72,6 +72,7 @@ foreach name : [
     'delivery-slow',
     'delivery-former', 'delivery-former-moves', 'delivery-retry',
     'probation', 'probation-wait', 'probation-all', 'probation-colocation', 'probation-copies',
+    'probation-replicated',
     'lease-fault', 'lease-fault-copies', 'lease-fault-shared',
     'movable', 'moved-from', 'moved-from-waiting', 'stay', 'stay-adopted', 'stay-changed', 'maintenance',
     'region-stay', 'gate-then-fence',

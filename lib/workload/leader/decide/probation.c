@@ -3,7 +3,9 @@
 
 #include "core/base/assert.h"
 #include "core/base/time.h"
+#include "store/record/service/data.h"
 #include "workload/leader/decide/colocation/members.h"
+#include "workload/leader/decide/hand.h"
 #include "workload/leader/decide/scene/scene_index.h"
 #include "workload/leader/decide/stay.h"
 
@@ -41,14 +43,20 @@ static bool has_fixed_partner(
 	return false;
 }
 
+static bool is_tied_to_owner(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	return blx__scene_is_colocated(scene, service) && has_fixed_partner(scene, service);
+}
+
 /* Placement ranks the nodes on probation last, so the best node tells. */
 bool blx__probation_has_target(
 	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	char node[BLX_NAME_SIZE];
 
-	return !(blx__scene_is_colocated(scene, service) && has_fixed_partner(scene, service)) &&
-	       blx__choose_other(scene, service, node) && !blx__scene_is_on_probation(scene, node);
+	return !is_tied_to_owner(scene, service) && blx__choose_other(scene, service, node) &&
+	       !blx__scene_is_on_probation(scene, node);
 }
 
 /* Returns whether a renewal would restart the fence of a service that has lost the node. A service
@@ -65,6 +73,49 @@ static bool holds_up_service(const struct blx__scene *scene, const struct blx__s
 			((service->notes->moved && !service->is_foreign) ||
 				!blx__scene_is_fenced(scene, service, node->name))) {
 			return true;
+		}
+	}
+	return false;
+}
+
+/* True if the record cannot be read, since the next pass asks again. */
+static bool is_replicated(const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	struct blx__hand hand;
+	enum blx__data_kind kind;
+
+	if (!blx__hand_begin(&hand, scene, service->name)) {
+		return true;
+	}
+	kind = blx__data_kind(&hand.service->data);
+	blx__hand_drop(&hand);
+	return kind == BLX__DATA_DRBD || kind == BLX__DATA_REPLICATED;
+}
+
+static bool has_sound_node(const struct blx__scene *scene)
+{
+	for (size_t i = 0; i < scene->nodes_count; i++) {
+		const struct blx__scene_node *node = scene->nodes[i];
+
+		if (!blx__is_on_probation(node->facts.probation) && !node->gone) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* A fault that costs the host its lease also outdates the other copies of replicated data. They
+ * catch up only after the lapse, so only then can such a service leave. */
+static bool awaits_replica(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	for (size_t i = 0; i < scene->services_count; i++) {
+		const struct blx__scene_service *service = scene->services[i];
+		const char *host = service->owner[0] != '\0' ? service->owner : service->seen_node;
+
+		if (service->has_data && service->wanted == BLX_SERVICE_RUNNING &&
+			strcmp(host, node->name) == 0 && blx__probation_may_move(service) &&
+			!is_tied_to_owner(scene, service) && is_replicated(scene, service)) {
+			return has_sound_node(scene);
 		}
 	}
 	return false;
@@ -189,7 +240,9 @@ static int relax(const struct blx__scene *scene, const struct blx__scene_node *n
 	if (has_returned && is_stable(scene, node) && has_lease) {
 		return BLX__PROBATION_NONE;
 	}
-	return state == BLX__PROBATION_FLAPPING && has_lease ? BLX__PROBATION_RECOVERING : state;
+	return state == BLX__PROBATION_FLAPPING && has_lease && !awaits_replica(scene, node)
+		       ? BLX__PROBATION_RECOVERING
+		       : state;
 }
 
 struct blx__probation_step blx__probation_judge(const struct blx__scene *scene,
