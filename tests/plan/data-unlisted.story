@@ -10,6 +10,6 @@ when a client sets data of db to {"path":"/d"}
 when an operator starts db
 then db says no node has a current copy of its data within 3 s
 then db says blixard svc data db --current NODE
-then db says new or restored, use --accept NODE
+then db says otherwise restore the data first, and use --accept NODE
 when a client sets data_nodes of db to ["a"]
 then db runs on a within 3 s
