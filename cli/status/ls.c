@@ -10,7 +10,8 @@
 struct overview {
 	struct ctx *ctx;
 	struct stale stale;
-	json_t *rows[KINDS]; /* of the run: for each kind, an object with its rows by name */
+	const json_t *releases; /* of the run; NULL: they cannot be read */
+	json_t *rows[KINDS];    /* of the run: for each kind, an object with its rows by name */
 };
 
 /* Returns the row, which the overview owns. */
@@ -125,6 +126,36 @@ static bool is_on_its_node(const struct ctx *ctx, const json_t *copy)
 	return node == NULL || blx_record_integer(node, "health") != BLX_HEALTH_FAILED;
 }
 
+/* The column RELEASE has that of the latest version, which its copies may not have got. */
+static const char *with_other_releases(
+	const struct overview *overview, const json_t *status, const char *note)
+{
+	const struct ctx *ctx = overview->ctx;
+	const json_t *entry = json_object_get(
+		json_object_get(overview->releases, "entries"), status_text(status, "name"));
+	const json_t *other = NULL;
+	size_t count = 0;
+
+	FOREACH_ITEM (copy, json_object_get(status, "copies")) {
+		long long number = status_integer(
+			json_object_get(entry, "versions"), ctx_fill(ctx, copy, "{version}"));
+
+		if (!status_flag(copy, "withdrawn") && status_has(entry, "release") &&
+			number != status_integer(entry, "release")) {
+			const json_t *own = release_find(overview->releases, number);
+
+			other = count++ == 0 || other == own ? own : NULL;
+		}
+	}
+	if (count == 0) {
+		return note;
+	}
+	return joined(ctx, note,
+		ctx_format(ctx, "%zu %s %s%s", count, count == 1 ? "copy has" : "copies have",
+			other != NULL ? "release " : "an earlier release",
+			other != NULL ? release_title(ctx, other) : ""));
+}
+
 static void add_deployment(struct overview *overview, const json_t *status)
 {
 	const struct ctx *ctx = overview->ctx;
@@ -132,7 +163,8 @@ static void add_deployment(struct overview *overview, const json_t *status)
 	json_int_t wanted = copies_wanted(status);
 	json_t *row = add_row(overview, KIND_DEPLOYMENT, status_text(status, "name"),
 		state_of(deployment_verdict(status)),
-		with_unconfirmed_stops(ctx, status, deployment_note(ctx, status)));
+		with_other_releases(overview, status,
+			with_unconfirmed_stops(ctx, status, deployment_note(ctx, status))));
 
 	add_fields(ctx, row,
 		json_pack("{s:s, s:b, s:s, s:I, s:I, s:s}", "verdict", verdict, "starting",
@@ -162,6 +194,10 @@ static const char *job_note(
 				: status_has_text(last, "detail")
 					? "last run {state} at {ended_at}: {detail}"
 					: "last run {state} at {ended_at}"));
+	}
+	if (status_is(last, "state", "Succeeded") && !status_has_text(job, "calendar") &&
+		status_integer(job, "definition_run") != status_integer(last, "number")) {
+		note = ctx_format(ctx, "%s, with another definition", note);
 	}
 	if (status_flag(job, "suspended")) {
 		return joined(ctx, note, "suspended");
@@ -327,17 +363,16 @@ VERB(ls, VERB_CONNECTED)
 	static const int order[] = {KIND_SERVICE, KIND_DEPLOYMENT, KIND_JOB, KIND_VM};
 	struct overview overview = {.ctx = ctx, .stale = stale_report(ctx, NULL)};
 	json_t *items = KEEP(ctx, json_array());
-	const json_t *releases;
 	json_t *root;
 
+	overview.releases = releases_read(ctx);
 	read_rows(&overview);
-	releases = releases_read(ctx);
-	if (status_count(releases, "releases") == 0) {
+	if (status_count(overview.releases, "releases") == 0) {
 		memmove(release_column, release_column + 1, 2 * sizeof *release_column);
 	}
 	for (size_t i = 0; i < COUNT(order); i++) {
 		FOREACH_FIELD (name, row, overview.rows[order[i]]) {
-			release_add(ctx, row, release_of(releases, name));
+			release_add(ctx, row, release_of(overview.releases, name));
 			ctx_append_new(ctx, items, json_incref(row));
 		}
 	}
