@@ -234,6 +234,7 @@ bool blx__effects_is_same_start(const json_t *awaited, const blx_record *record)
 
 /* ---- all subjects ----------------------------------------------------------------- */
 
+/* After a rollback, the migration of an undone release may still change the data. */
 static bool job_is_awaited(const struct search *search, const char *name)
 {
 	json_t *given = json_loads(
@@ -241,7 +242,9 @@ static bool job_is_awaited(const struct search *search, const char *name)
 			json_object_get(search->plan->desired->entries[SECTION_JOBS], name),
 			"value"),
 		0, NULL);
-	bool is = blx__job_runs_once(given);
+	bool is = blx__job_runs_once(given) ||
+		  (search->plan->desired->rollback != NULL && given != NULL &&
+			  blx__field_is(given, "calendar", ""));
 
 	json_decref(given);
 	return is;
@@ -288,6 +291,8 @@ static void search_subject(struct search *search, size_t section, const char *na
 		search_restart(search, &subject);
 	} else if (section == SECTION_DEPLOYMENTS) {
 		search_version(search, &subject);
+	} else if (plan->desired->rollback != NULL) {
+		subject_mark(search, &subject, "returned");
 	} else if (subject.fields == NULL &&
 		   json_object_get(search->plan->touched[SECTION_JOBS], name) != NULL) {
 		subject_mark(search, &subject, "outdated");

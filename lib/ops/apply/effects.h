@@ -17,11 +17,13 @@ struct effects {
 	 * An item has these keys too, each only if it applies:
 	 *
 	 *	stops     true: the plan stops it; otherwise it is to run
-	 *	outdated  true: it needs a restart, although its record may not say so yet; of a
-	 *job: a file of it changes, and it gets no run obstacle  why a restart would fail before
-	 *the fields of its record by which blx__effects_is_same_start() goes restarted true: the
-	 *run has requested its restart, and dropped "before" version   of a deployment, before the
-	 *plan
+	 *	outdated  true: it needs a restart, although its record may not say so yet;
+	 *	          of a job: a file of it changes, and it gets no run
+	 *	returned  true: a rollback has the job, which gets no run
+	 *	obstacle  why a restart would fail
+	 *	before    the fields of its record by which blx__effects_is_same_start() goes
+	 *	restarted true: the run has requested its restart, and dropped "before"
+	 *	version   of a deployment, before the plan
 	 */
 	json_t *awaited;
 };

@@ -84,9 +84,34 @@ static struct readiness job_judge(
 	return readiness;
 }
 
+/* A job that a rollback has returned gets no run, so only one that has begun is awaited. */
+static struct readiness returned_judge(struct readiness_pass *pass, const char *name)
+{
+	blx_error why = BLX_ERROR_INIT;
+	json_t *status = blx__readiness_status(pass, blx_job_status, name, &why);
+	const json_t *runs = json_object_get(status, "runs");
+	struct readiness readiness = status != NULL ? READY : blx__readiness_unreadable(pass, &why);
+
+	for (size_t i = 0; i < json_array_size(runs); i++) {
+		const json_t *run = json_array_get(runs, i);
+
+		if (blx__field_is(run, "state", "Running")) {
+			readiness = blx__unready(PATIENCE_ALL,
+				"its run %.0f from before the rollback has not ended; to end it: "
+				"blixard job stop %s",
+				blx__field_number(run, "number"), name);
+		}
+	}
+	json_decref(status);
+	return readiness;
+}
+
 struct readiness blx__readiness_of_job(struct readiness_pass *pass, const json_t *awaited)
 {
-	return job_judge(pass, blx__field_string(awaited, "name"), false);
+	const char *name = blx__field_string(awaited, "name");
+
+	return json_object_get(awaited, "returned") != NULL ? returned_judge(pass, name)
+							    : job_judge(pass, name, false);
 }
 
 enum patience blx__readiness_with_job(

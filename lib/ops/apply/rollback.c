@@ -381,11 +381,16 @@ int blx__rollback_add(struct desired *desired, const struct releases *releases, 
 			name == NULL || changes_name(releases, releases->numbers[i], name);
 		has_any = has_any || rollback.counts[i];
 	}
+	if (releases->kept == 0) {
+		return blx__error_set(error, BLX_ENOENT,
+			"rollback: no release is kept; \"blixard apply\" makes releases "
+			"from cluster version 7 on");
+	}
 	if (!has_any) {
 		return blx__error_set(error, BLX_ENOENT,
-			"rollback: no release%s%.64s is kept; \"blixard apply\" makes releases "
-			"from cluster version 7 on",
-			name != NULL ? " of " : "", name != NULL ? name : "");
+			"rollback: no release of %.64s is kept; name a service, a deployment or a "
+			"job, or " CHOOSE,
+			name);
 	}
 	rv = to == BLX_RELEASE_PREVIOUS ? find_previous(&rollback, error)
 					: find_numbered(&rollback, to, error);

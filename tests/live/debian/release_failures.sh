@@ -10,9 +10,11 @@ BLX_LIVE_DIR=/tmp # short, for sockets
 cat >"$dir/shared/run" <<'SH'
 #!/bin/sh
 case $2$(cat "$CREDENTIALS_DIRECTORY/conf" 2>/dev/null) in *bad*) exit 1 ;; esac
+[ "$2" != slow ] || read -r _ </srv/shared/go
 [ "$1" = once ] || exec sleep infinity
 SH
 chmod 755 "$dir/shared/run"
+mkfifo -m 666 "$dir/shared/go"
 printf '%s\n' 'unit app.*.service' 'unit worker.service' 'unit migrate.service' 'command /srv/shared/run' \
 	'credential conf' >"$dir/units.list"
 
@@ -82,3 +84,15 @@ blx deploy rollback app --wait
 expect 1 "is reverted" ship good good bad3 good
 answers '.rollback.to == 1' release rollback --dry-run
 echo OK
+
+echo "-- a migration that still runs: ls says what the copies have, and a rollback waits for it"
+blx release rollback --wait
+sed -i 's/once, good/once, slow/; s/stay, bad3\]/stay, next], after: [migrate]/' "$dir/site.yaml"
+blx apply "$dir/site.yaml"
+is_migrating() { blx job status migrate -o json | jq -e '.runs[-1].state == "Running"'; }
+until_true 60 is_migrating
+[[ $(blx ls) == *"1 copy has "*release* ]] || fail "$(blx ls)"
+expect 6 "from before the rollback has not ended" host_on 1 release rollback --wait --timeout 5s
+echo go >"$dir/shared/go"
+blx job wait migrate
+[[ $(blx ls) == *"with another definition"* && $(blx ls) != *"copy has"* ]] || fail "$(blx ls)"
