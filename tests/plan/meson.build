@@ -49,7 +49,7 @@ foreach name : [
     'removed-host', 'restart-once', 'restart-pending', 'restart-returns',
     'namesake', 'namesake-data', 'namesake-failed', 'namesake-forged', 'namesake-maintenance',
     'namesake-first-start', 'namesake-upgraded', 'namesake-vm',
-    'restored-bare', 'restored-confirmed', 'restored-declared',
+    'restored-adoption', 'restored-adoption-early', 'restored-bare', 'restored-confirmed', 'restored-declared',
     'restored-hold', 'restored-hold-early', 'restored-hosts', 'restored-shared-data',
     'restored-late-host', 'restored-newer-data', 'restored-stop', 'restored-vm',
     'restored-other-cluster', 'restored-no-host', 'restored-none',

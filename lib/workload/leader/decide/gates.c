@@ -5,6 +5,7 @@
 #include "core/base/time.h"
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/place/program.h"
+#include "workload/leader/decide/recovery.h"
 #include "workload/leader/decide/service/situation.h"
 
 #include <stdio.h>
@@ -112,6 +113,18 @@ bool blx__gates_are_confirmed(
 	return model != NULL && wait_of(scene, service, 1).count == 0;
 }
 
+/* No host says that the unit runs, so the token may lead to a start. Without a member the node
+ * starts nothing, and a service that waited there would keep the next member from its record. */
+static enum blx__adoption judge_unproven(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	const struct blx__scene_node *node = blx__scene_node_of(scene, service->owner);
+
+	return node != NULL && node->claimed && !node->gone && blx__recovery_holds(scene, service)
+		       ? BLX__ADOPTION_PENDING
+		       : BLX__ADOPTION_VALID;
+}
+
 enum blx__adoption blx__gates_judge_adoption(
 	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
@@ -120,7 +133,7 @@ enum blx__adoption blx__gates_judge_adoption(
 	struct blx__unit_row row;
 
 	if (!scene->has_unit_reports || service->gate_token == 0) {
-		return BLX__ADOPTION_VALID;
+		return judge_unproven(scene, service);
 	}
 	model = blx__scene_model(scene);
 	if (model == NULL) {
@@ -128,7 +141,7 @@ enum blx__adoption blx__gates_judge_adoption(
 	}
 	node = blx__model_node(model, service->owner);
 	if (node == NULL || node->unmanned) {
-		return BLX__ADOPTION_VALID; /* no host there would start it */
+		return judge_unproven(scene, service); /* no host there would start it now */
 	}
 	row = blx__model_unit_row(model, node, service->name);
 	if (row.gate == service->gate_token) {

@@ -12,6 +12,7 @@
 #include "store/record/service/host_id.h"
 #include "store/record/service/leftovers.h"
 #include "workload/leader/decide/deciders.h"
+#include "workload/leader/decide/heal.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -190,7 +191,9 @@ int64_t blx__recovery_longest_left_ns(const struct blx__scene *scene)
  * have an outdated promise, so the time counts with the stop timeout. */
 bool blx__recovery_holds(const struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	return (scene->recovery.stage == BLX__RECOVERY_HOSTS && service->owner[0] == '\0' &&
+	bool lacks_token = service->owner[0] == '\0' || blx__heal_is_adopted(service);
+
+	return (scene->recovery.stage == BLX__RECOVERY_HOSTS && lacks_token &&
 		       service->copy_digest == 0) ||
 	       (!service->shared && blx__recovery_left_ns(scene, service->stop_agreed) > 0);
 }

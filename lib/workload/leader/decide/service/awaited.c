@@ -91,8 +91,12 @@ void blx__service_wait_of(const struct blx__scene *scene, const struct blx__scen
 {
 	enum blx__awaited awaited = blx__service_rule_of(scene, service, ret_wait->text)->await;
 	const char *node = service->owner[0] != '\0' ? service->owner : service->seen_node;
-	const char *after = waits[awaited].after;
+	const char *after;
 
+	if (awaited == BLX__AWAIT_ADOPTION && blx__recovery_holds(scene, service)) {
+		awaited = BLX__AWAIT_RECOVERY;
+	}
+	after = waits[awaited].after;
 	*ret_wait = (struct blx__service_wait){.name = waits[awaited].name};
 	if ((awaited == BLX__AWAIT_NOTHING || awaited == BLX__AWAIT_HOST) &&
 		awaits_renewal(scene, blx__scene_owner_of(scene, service), age_ns, ret_wait)) {
