@@ -38,8 +38,9 @@ open_section "Rehearse a restore"
 run_block
 [[ $output == *"The key in blixard.key fits"* ]] || fail "the rehearsal: $output"
 expect 0 "visit 2 on" visit
-host_in 1 tar -C /root -c backup.db blixard.key site.yaml app.pl >"$dir/kept.tar"
-host_in 1 tar -C /var/lib/redis -c appendonlydir >"$dir/dump.tar"
+password=$(host_in 1 cut -d ' ' -f 2 /run/credentials/redis-server.service/password)
+host_in 1 env REDISCLI_AUTH="$password" redis-cli --rdb /root/dump.rdb
+host_in 1 tar -C /root -c backup.db blixard.key site.yaml app.pl dump.rdb >"$dir/kept.tar"
 
 echo "-- all hosts are destroyed, and installed anew"
 for i in 1 2 3; do host_kill "$i"; done
@@ -69,7 +70,9 @@ line=$(grep '^echo ' <<<"$output")
 paste_line "$line"
 [ -z "${1:-}" ] || expect 1 "" host_in 3 grep trust /etc/blixard.units
 expect 3 "" host_in 1 systemctl is-active redis-server
-host_in 1 tar -C /var/lib/redis -x <"$dir/dump.tar"
+mapfile -d '' recipe < <(page=$here/../../docs/operate/data.md blocks_of sh "Restoring a dump of Redis")
+blocks=("${recipe[0]}" "${blocks[@]}")
+run_block
 run_block
 [ ${#blocks[@]} = 0 ] || fail "no step runs this block: ${blocks[0]}"
 until_true 200 is_up
