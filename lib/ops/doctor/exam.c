@@ -130,10 +130,11 @@ static const struct {
 	[RELATED_ACTIVE] = {"split-brain",
 		"If that cluster has replaced this one, stop this member, and neither recover it "
 		"nor "
-		"start other voters. Its host can join that cluster with an empty data directory."},
+		"start other voters. Its host joins that cluster by \"blixard setup --join "
+		"--replace\"."},
 	[RELATED_IDLE] = {"related-cluster",
 		"Stop those members before further ones return and give them a quorum. Their hosts "
-		"can join this cluster with empty data directories."},
+		"join this cluster by \"blixard setup --join --replace\"."},
 	[RELATED_UNKNOWN] = {"related-cluster",
 		"The backup or directory was of release 0.4 or earlier. Stop those members: with a "
 		"quorum, they run each service a second time. If they are meant to run, \"blixard "
