@@ -78,6 +78,7 @@ b svc data db --accept n1
 lists '["program:web"]'
 
 echo "-- the job that the old cluster has run is named, and does not run again"
+b apply - <<<'{"files": {"other": {"content": "a release that lacks the job"}}}'
 expect 0 "may have run these jobs: migrate" b apply "$dir/site.yaml" --dry-run --strict
 expect 5 "migrate; add --retry to run them, or --jobs-done" b apply "$dir/site.yaml" --wait
 b apply "$dir/site.yaml" --jobs-done --wait

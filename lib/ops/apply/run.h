@@ -111,6 +111,8 @@ bool blx__run_redefines_job(const struct run *run, const char *name);
 int blx__run_refuse_repeated_jobs(struct run *run);
 /* Names them in run->notes instead. */
 void blx__run_note_repeated_jobs(struct run *run);
+/* Returns whether the plan has such jobs and such a flag, also without a recovery. */
+bool blx__run_answers_for_jobs(const struct run *run);
 
 /* Reports the obstacles of the entries, whether they change or not, as warnings or as run->notes.
  * Sets run->unlisted and run->unasked, and gives a pending restart its "obstacle". Returns 0, or

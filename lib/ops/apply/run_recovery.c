@@ -2,7 +2,8 @@
 /*
  * A job without a calendar runs once for each definition. A backup lacks the definitions that came
  * after it, so the files bring them as new ones, although the former cluster may have run them.
- * Only the operator knows. The first release of the recovered cluster ends that doubt.
+ * Only the operator knows, and the release that has the answer ends the doubt. Another release does
+ * not, because it may come from files that lack those jobs.
  */
 #include "ops/apply/run.h"
 
@@ -17,18 +18,42 @@
 
 #define CHOICE     "add --retry to run them, or --jobs-done if their work is done"
 
-/* *ret_revision 0: there is no such value, or the client may not read it. */
-static int read_revision(
-	const struct run *run, const char *path, uint64_t *ret_revision, blx_error *error)
-{
-	blx_read_opts opts = {sizeof opts, .timeout_ms = run->opts.timeout_ms,
-		.consistency = BLX_READ_LINEARIZABLE};
-	blx_value *value = NULL;
-	int rv = blx_get(run->client, path, &opts, &value, NULL, error);
+#define ANSWERS    (BLX_APPLY_RETRY | BLX_APPLY_JOBS_DONE)
 
-	*ret_revision = rv == 0 ? blx_value_revision(value) : 0;
+/* *ret_revision 0: the cluster is not recovered, or the client may not know. A recovery by release
+ * 0.4 or earlier lists no earlier clusters. Its operator has applied the files before the upgrade.
+ */
+static int read_recovery(
+	const struct run *run, const blx_read_opts *opts, uint64_t *ret_revision, blx_error *error)
+{
+	blx_value *value = NULL;
+	int rv = blx_get(run->client, "/:config/recovered", opts, &value, NULL, error);
+	json_t *note =
+		rv == 0 ? json_loadb(blx_value_data(value), blx_value_len(value), 0, NULL) : NULL;
+
+	*ret_revision =
+		json_object_get(note, "earlier_clusters") != NULL ? blx_value_revision(value) : 0;
+	json_decref(note);
 	blx_value_free(value);
 	return rv == BLX_ENOENT || rv == BLX_EPERM ? 0 : rv;
+}
+
+/* If all kept releases are later than the recovery, the one with the answer may be deleted. */
+static bool is_answered(const struct releases *releases, uint64_t recovered)
+{
+	size_t later = 0;
+
+	for (; later < releases->kept; later++) {
+		const json_t *any = blx__releases_describe(releases, releases->numbers[later]);
+
+		if (blx__field_number(any, "revision") < (double)recovered) {
+			break;
+		}
+		if (json_object_get(any, "answers_jobs") != NULL) {
+			return true;
+		}
+	}
+	return later == BLX_RELEASES_KEPT;
 }
 
 static bool gets_run(const struct run *run, const struct step *step)
@@ -71,22 +96,34 @@ static void list_due_jobs(const struct run *run, char ret_names[NAMES_SIZE])
 /* Writes the names of the jobs in doubt; empty: none. */
 static int find_repeated_jobs(const struct run *run, char ret_names[NAMES_SIZE], blx_error *error)
 {
+	blx_read_opts opts = {sizeof opts, .timeout_ms = run->opts.timeout_ms,
+		.consistency = BLX_READ_LINEARIZABLE};
+	struct releases releases = {0};
 	uint64_t recovered = 0;
-	uint64_t released = 0;
 	int rv = 0;
 
 	list_due_jobs(run, ret_names);
-	if (ret_names[0] != '\0' && run->client != NULL &&
-		(run->opts.flags & (BLX_APPLY_RETRY | BLX_APPLY_JOBS_DONE)) == 0) {
-		rv = read_revision(run, "/:config/recovered", &recovered, error);
+	if (ret_names[0] != '\0' && run->client != NULL && (run->opts.flags & ANSWERS) == 0) {
+		rv = read_recovery(run, &opts, &recovered, error);
 	}
 	if (rv == 0 && recovered != 0) {
-		rv = read_revision(run, RELEASES_COUNT, &released, error);
+		rv = blx__releases_read(&releases, run->client, &opts, 0, error);
 	}
-	if (recovered <= released) {
+	if (recovered == 0 || is_answered(&releases, recovered)) {
 		ret_names[0] = '\0';
 	}
-	return rv;
+	blx__releases_finish(&releases);
+	return rv == BLX_EPERM ? 0 : rv;
+}
+
+bool blx__run_answers_for_jobs(const struct run *run)
+{
+	char names[NAMES_SIZE] = "";
+
+	if ((run->opts.flags & ANSWERS) != 0) {
+		list_due_jobs(run, names);
+	}
+	return names[0] != '\0';
 }
 
 int blx__run_refuse_repeated_jobs(struct run *run)

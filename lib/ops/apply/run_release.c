@@ -55,12 +55,13 @@ static json_t *about_create(const struct run *run)
 	if (gmtime_r(&now, &utc) != NULL) {
 		(void)strftime(created_at, sizeof created_at, "%Y-%m-%dT%H:%M:%SZ", &utc);
 	}
-	return json_pack("{s:s, s:o, s:s, s:O*, s:O*, s:o*, s:o*}", "label",
+	return json_pack("{s:s, s:o, s:s, s:O*, s:O*, s:o*, s:o*, s:o*}", "label",
 		run->opts.label != NULL ? run->opts.label : blx__field_string(rollback, "label"),
 		"author", author_create(), "created_at", created_at, "rollback_to",
 		json_object_get(rollback, "to"), "rollback_of", json_object_get(rollback, "name"),
 		"follows_failed", failed != 0 ? json_integer(failed) : NULL, "ahead",
-		run->release.place == RELEASE_AHEAD ? json_true() : NULL);
+		run->release.place == RELEASE_AHEAD ? json_true() : NULL, "answers_jobs",
+		blx__run_answers_for_jobs(run) ? json_true() : NULL);
 }
 
 /* ---- writing ----------------------------------------------------------------------- */

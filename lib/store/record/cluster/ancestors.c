@@ -40,7 +40,7 @@ int blx__ancestors_pass_on(const struct blx__tree *source, json_t *note)
 	struct blx__ancestors ancestors;
 	int rv = blx__ancestors_read(source, &ancestors);
 
-	if (rv != 0 || ancestors.count == 0) {
+	if (rv != 0) {
 		return rv;
 	}
 	rv = json_object_set_new(note, EARLIER, json_array());

@@ -23,7 +23,8 @@ struct blx__ancestors {
 /* There are none if the cluster was not recovered. BLX_ENOMEM. */
 int blx__ancestors_read(const struct blx__tree *tree, struct blx__ancestors *ret_ancestors);
 
-/* Adds the ancestors of a recovery's source to the note of that recovery. BLX_ENOMEM. */
+/* Adds the ancestors of a recovery's source to the note of that recovery. Even an empty list tells
+ * that note from one of release 0.4. BLX_ENOMEM. */
 int blx__ancestors_pass_on(const struct blx__tree *source, json_t *note);
 
 #endif
