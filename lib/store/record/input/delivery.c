@@ -50,6 +50,12 @@ int blx__delivery_check(
 	struct blx__kept_id id = blx__kept_id_of(service);
 	size_t len = 0;
 
+	for (size_t i = 0; i < service->groups_count; i++) { /* a plain put can store any name */
+		if (!blx__rule_unix_group.ok(service->groups[i])) {
+			return blx__error_set(error, BLX_EINVAL, "groups: \"%s\" must be %s",
+				service->groups[i], blx__rule_unix_group.must_be);
+		}
+	}
 	for (enum blx__input_kind kind = BLX__INPUT_SECRET; kind <= BLX__INPUT_FILE; kind++) {
 		BLX__DICT_FOREACH (name, dict_of(service, kind)) {
 			const char *source = blx__dict_value(name);
@@ -123,7 +129,7 @@ void blx__delivery_encode_head(
 	const char *reload = blx__service_reload(service);
 	struct blx__privileges privileges;
 
-	blx__privileges_of(service, &privileges);
+	blx__privileges_valid_of(service, &privileges);
 	encode_string(buf, problem);
 	blx__put_u8(
 		buf, (uint8_t)((blx__service_is_restart_pending(service) ? IS_RESTART_PENDING : 0) |

@@ -40,7 +40,8 @@ struct blx__delivery {
 	struct blx__reader inputs; /* for blx__delivery_next() */
 };
 
-/* Returns 0, or BLX_ENOENT or BLX_ETOOBIG if a source is missing or too large. */
+/* Returns 0, or BLX_ENOENT or BLX_ETOOBIG if a source is missing or too large. BLX_EINVAL: a
+ * group has no valid name. */
 int blx__delivery_check(
 	const struct blx__service *service, const struct blx__tree *tree, blx_error *error);
 

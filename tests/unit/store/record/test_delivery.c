@@ -48,6 +48,18 @@ Test(delivery, names_that_could_leave_their_file_or_line_are_refused)
 	cr_assert_eq(decode_inputs(BLX__INPUT_FILE + 1, "a", "a", 1), BLX_EPROTO);
 }
 
+Test(delivery, an_invalid_group_of_a_record_is_its_problem)
+{
+	static struct blx__service service = {.groups = {"web", "x%2Fy"}, .groups_count = 2};
+	struct blx__delivery delivery;
+	struct blx__buf buf = {0};
+
+	blx__delivery_encode(&buf, &service, NULL);
+	cr_assert_eq(blx__delivery_decode(buf.data, buf.len, &delivery), 0);
+	cr_assert_not_null(strstr(delivery.problem, "groups: \"x%2Fy\" must be"));
+	blx__buf_finish(&buf);
+}
+
 Test(delivery, the_number_of_secrets_is_limited)
 {
 	cr_assert_eq(decode_inputs(BLX__INPUT_SECRET, "a", "a", BLX__SOURCES_MAX), 0);
