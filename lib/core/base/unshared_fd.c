@@ -5,7 +5,9 @@
 
 #include <errno.h>
 #include <pthread.h>
+#include <stdbool.h>
 #include <stdint.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* The kernel's default for fs.nr_open. A child keeps the descriptors with greater numbers. */
@@ -18,6 +20,18 @@ static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static uint64_t words[FDS_MAX / WORD_BITS]; /* under mutex: a bit for each descriptor */
 static int words_used;                      /* under mutex: the later words are 0 */
 static unsigned forks;                      /* under mutex */
+static uint32_t file_ids[FDS_MAX];          /* under mutex: of each descriptor in words */
+
+/* The host may have closed a descriptor of the set, and have a file of its own at that number. */
+static uint32_t file_id_of(int fd)
+{
+	int errnum = errno;
+	struct stat info;
+	bool is_open = fd >= 0 && fstat(fd, &info) == 0;
+
+	errno = errnum;
+	return is_open ? (uint32_t)(info.st_ino + info.st_dev * UINT64_C(2654435761)) : 0;
+}
 
 static void unlock(void)
 {
@@ -37,7 +51,11 @@ static void on_fork_child(void)
 
 	for (int i = 0; i < words_used; i++) {
 		for (; words[i] != 0; words[i] &= words[i] - 1) {
-			(void)close(i * WORD_BITS + __builtin_ctzll(words[i]));
+			int fd = i * WORD_BITS + __builtin_ctzll(words[i]);
+
+			if (file_id_of(fd) == file_ids[fd]) {
+				(void)close(fd);
+			}
 		}
 	}
 	words_used = 0;
@@ -66,10 +84,11 @@ static uint64_t bit_of(int fd)
 }
 
 /* Passes -1 on. */
-static int add_and_unlock(int fd)
+static int add_and_unlock(int fd, uint32_t file_id)
 {
 	if (fd >= 0 && fd < FDS_MAX) {
 		words[fd / WORD_BITS] |= bit_of(fd);
+		file_ids[fd] = file_id;
 		words_used = fd / WORD_BITS < words_used ? words_used : fd / WORD_BITS + 1;
 	}
 	unlock();
@@ -98,8 +117,11 @@ unsigned blx__unshared_forks(void)
 
 int blx__unshared_create(int (*create)(int argument), int argument)
 {
+	int fd;
+
 	lock();
-	return add_and_unlock(create(argument));
+	fd = create(argument);
+	return add_and_unlock(fd, file_id_of(fd));
 }
 
 void blx__unshared_close(int fd)
@@ -114,8 +136,10 @@ void blx__unshared_close(int fd)
 
 void blx__unshared_add(int fd)
 {
+	uint32_t file_id = file_id_of(fd); /* may block */
+
 	lock();
-	(void)add_and_unlock(fd);
+	(void)add_and_unlock(fd, file_id);
 }
 
 void blx__unshared_remove(int fd)

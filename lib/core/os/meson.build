@@ -11,6 +11,7 @@ lib_os = static_library('blx-os',
     'tls/tls_codec.c', 'tls/tls_context.c', 'tls/tls_files.c', 'tls/tls_step.c',
     'tls/tls_stream.c', 'trust.c', 'unlink.c',
     'uv_env.c', 'uv_listen.c', 'uv_lookup.c', 'uv_loop.c',
+    'uv_pipe_guard.c',
     'uv_stream.c', 'uv_timer.c', 'uv_work.c'),
   dependencies: [dep_uv, dep_openssl, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -2,6 +2,7 @@
 #include "core/os/uv_loop.h"
 
 #include "core/os/fd.h"
+#include "core/os/uv_pipe_guard.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -24,11 +25,18 @@ static void on_fork_done(void)
 	blx__stdio_release(&is_reserved_for_fork);
 }
 
-/* libuv creates the pipe of the process again in each child, and asserts in exit() that the pipe's
- * descriptors are above 2. A child runs its handlers in the order of registration, so this must
- * follow the first uv_loop_init(). */
-static void register_fork_handlers(void)
+/* The first loop makes the pipe of the process, and registers libuv's fork handler. */
+static void init_libuv(void)
 {
+	uv_loop_t loop;
+
+	blx__uv_pipe_guard_begin();
+	if (uv_loop_init(&loop) == 0) {
+		(void)uv_loop_close(&loop);
+	}
+	blx__uv_pipe_guard_end();
+	/* libuv creates the pipe again in each child, and asserts in exit() that its descriptors
+	 * are above 2. So the placeholders must outlast libuv's handler. */
 	(void)pthread_atfork(on_fork_prepare, on_fork_done, on_fork_done);
 }
 
@@ -56,10 +64,8 @@ int blx__uv_loop_init(uv_loop_t *loop)
 	int rv = check_free_fds();
 
 	if (rv == 0) {
+		(void)pthread_once(&once, init_libuv);
 		rv = uv_loop_init(loop);
-	}
-	if (rv == 0) {
-		(void)pthread_once(&once, register_fork_handlers);
 	}
 	return rv;
 }
