@@ -25,7 +25,7 @@ STATELESS = {f"core/base/{name}.h" for name in (
     "lazy_library", "margin", "notify", "opts", "presence", "redact", "shorten", "source_digest", "spelling/near", "time",
     "unshared_fd",  # its state concerns only the descriptors of the copy's own library
     "package", "data_path", "endpoint_text", "file_form", "host_text", "shell_word", "template",
-    "fence_agents", "reload_daemons",
+    "fence_agents", "reload_daemons", "thread_create",
     "user_id", "vip_name")} | {"core/archive/archive.h", "core/archive/listing.h",
                               "client/kit/group_age.h", "client/kit/leave.h"}
 # These have or include struct blx__group, so no other header may pass them on.

@@ -6,7 +6,8 @@ lib_base = static_library('blx-base',
     'log_event.c', 'margin.c', 'mem.c', 'metric.c', 'mutex.c', 'opts.c', 'package.c', 'pin.c', 'pool.c', 'rng.c',
     'rwlock.c', 'shorten.c', 'subject.c', 'table.c',
     'deque.c', 'file_form.c', 'freelist.c', 'notify.c', 'quantity.c', 'typed.c', 'unshared_fd.c',
-    'template.c', 'template_slips.c', 'text.c', 'text_decode.c', 'text_escape.c', 'text_word.c'),
+    'template.c', 'template_slips.c', 'text.c', 'text_decode.c', 'text_escape.c', 'text_word.c',
+    'thread_create.c'),
   # Or <time.h> is the one here.
   implicit_include_directories: false,
   include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -2,6 +2,7 @@
 #include "core/os/thread.h"
 
 #include "core/base/assert.h"
+#include "core/base/thread_create.h"
 #include "core/os/fd.h"
 
 #include <string.h>
@@ -47,7 +48,7 @@ int blx__thread_start(pthread_t *thread, const char *name, void *(*run)(void *),
 	}
 	raise_stack_size(&attr);
 	blx__signals_block(&before);
-	rv = pthread_create(thread, &attr, run, data);
+	rv = blx__thread_create(thread, &attr, run, data);
 	blx__signals_restore(&before);
 	(void)pthread_attr_destroy(&attr);
 	if (rv == 0) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/blackbox/blackbox.h"
 
+#include "core/base/thread_create.h"
 #include "ops/blackbox/blackbox_line.h"
 
 #include <errno.h>
@@ -180,7 +181,7 @@ int blx__blackbox_keep(blx_blackbox *box)
 	if (box->fd < 0) {
 		return errno;
 	}
-	rv = pthread_create(&box->thread, NULL, write_all, box);
+	rv = blx__thread_create(&box->thread, NULL, write_all, box);
 	if (rv != 0) {
 		(void)close(box->fd);
 		box->fd = -1;

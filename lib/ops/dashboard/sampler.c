@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/dashboard/sampler.h"
 
+#include "core/base/thread_create.h"
 #include "ops/base/json.h"
 #include "ops/base/utc.h"
 #include "ops/doctor/scrape.h"
@@ -98,7 +99,7 @@ struct sampler *blx__sampler_create(blx_client *own)
 	sampler->stop_fd = eventfd(0, EFD_CLOEXEC);
 	(void)pthread_mutex_init(&sampler->lock, NULL);
 	if (sampler->stop_fd < 0 ||
-		pthread_create(&sampler->thread, NULL, run_sampler, sampler) != 0) {
+		blx__thread_create(&sampler->thread, NULL, run_sampler, sampler) != 0) {
 		free_sampler(sampler);
 		return NULL;
 	}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The sockets and the thread of the name server. No peer can make it wait. */
 #include "core/base/opts.h"
+#include "core/base/thread_create.h"
 #include "core/base/unshared_fd.h"
 #include "ops/base/timeout.h"
 #include "ops/discovery/dns_cache.h"
@@ -310,7 +311,7 @@ static int start(blx_dns *dns, const char *address, blx_error *error)
 	if (errnum == 0 && number == DNS_PORT) {
 		errnum = blx__dns_relay_create(dns->fds[UDP], dns->fds[STOP], &dns->relay);
 	}
-	errnum = errnum != 0 ? errnum : pthread_create(&dns->thread, NULL, serve, dns);
+	errnum = errnum != 0 ? errnum : blx__thread_create(&dns->thread, NULL, serve, dns);
 	dns->has_thread = errnum == 0;
 	return errnum == 0 ? 0
 			   : blx__error_set(error, BLX_ECONNECT, "dns %.100s: %s%s", address,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/discovery/dns_relay.h"
 
+#include "core/base/thread_create.h"
 #include "ops/discovery/dns_answer.h"
 #include "ops/discovery/dns_forward.h"
 
@@ -118,7 +119,7 @@ int blx__dns_relay_create(int udp_fd, int stop_fd, struct dns_relay **ret_relay)
 	}
 	relay->fds[STOP] = (struct pollfd){.fd = stop_fd, .events = POLLIN};
 	relay->fds[UDP] = (struct pollfd){.fd = udp_fd, .events = POLLIN};
-	errnum = pthread_create(&relay->thread, NULL, serve, relay);
+	errnum = blx__thread_create(&relay->thread, NULL, serve, relay);
 	if (errnum != 0) {
 		relay_free(relay);
 		return errnum;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/opts.h"
+#include "core/base/thread_create.h"
 #include "core/base/unshared_fd.h"
 #include "ops/http/http_listen.h"
 #include "ops/http/http_page.h"
@@ -111,13 +112,19 @@ static int check_tokens(const char *path, blx_error *error)
 		       : blx__error_set(error, BLX_EINVAL, "http-tokens %s", why.message);
 }
 
-/* Takes over the socket. */
-static struct MHD_Daemon *daemon_start(blx_http *http, int fd)
+struct start {
+	blx_http *http;
+	int fd;
+};
+
+static void *start_run(void *data)
 {
+	const struct start *start = data;
+	blx_http *http = start->http;
 	static char only_tls_13[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3";
 	unsigned flags = MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_THREAD_PER_CONNECTION | MHD_USE_ITC;
 	struct MHD_OptionItem options[] = {
-		{MHD_OPTION_LISTEN_SOCKET, fd},
+		{MHD_OPTION_LISTEN_SOCKET, start->fd},
 		{MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX},
 		{MHD_OPTION_PER_IP_CONNECTION_LIMIT, CONNECTIONS_OF_HOST_MAX},
 		{MHD_OPTION_CONNECTION_TIMEOUT, SILENCE_MAX_S},
@@ -129,6 +136,22 @@ static struct MHD_Daemon *daemon_start(blx_http *http, int fd)
 
 	return MHD_start_daemon(http->key != NULL ? flags | MHD_USE_TLS : flags, 0, NULL, NULL,
 		on_request, &http->routes, MHD_OPTION_ARRAY, options, MHD_OPTION_END);
+}
+
+/* Takes over the socket. The server's threads inherit the capabilities of their creator.
+ */
+static struct MHD_Daemon *daemon_start(blx_http *http, int fd)
+{
+	struct start start = {.http = http, .fd = fd};
+	void *daemon = NULL;
+	pthread_t thread;
+
+	if (blx__thread_create(&thread, NULL, start_run, &start) == 0) {
+		(void)pthread_join(thread, &daemon);
+	} else {
+		(void)close(fd);
+	}
+	return daemon;
 }
 
 static int serve(blx_http *http, const char *key_file, blx_error *error)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The calling thread delivers the output of a console, and a second thread sends the input. */
 #include "core/base/opts.h"
+#include "core/base/thread_create.h"
 #include "ops/base/stop.h"
 #include "ops/base/timeout.h"
 
@@ -119,7 +120,7 @@ static bool start_sender(struct console *console, pthread_t *ret_thread)
 	(void)sigfillset(&all);
 	(void)sigdelset(&all, SIGTTIN); /* a job in the background must pause at its terminal */
 	(void)pthread_sigmask(SIG_BLOCK, &all, &before);
-	rv = pthread_create(ret_thread, NULL, send_input, console);
+	rv = blx__thread_create(ret_thread, NULL, send_input, console);
 	(void)pthread_sigmask(SIG_SETMASK, &before, NULL);
 	return rv == 0;
 }

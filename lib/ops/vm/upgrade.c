@@ -2,6 +2,8 @@
 /* An upgrade goes by what the hosts have now, so a second run continues the first. */
 #include "ops/vm/call.h"
 
+#include "core/base/thread_create.h"
+
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -59,7 +61,7 @@ static bool restart_spawn(struct restart *restart)
 
 	(void)sigfillset(&all);
 	(void)pthread_sigmask(SIG_SETMASK, &all, &before);
-	restart->has_thread = pthread_create(&restart->thread, NULL, restart_run, restart) == 0;
+	restart->has_thread = blx__thread_create(&restart->thread, NULL, restart_run, restart) == 0;
 	(void)pthread_sigmask(SIG_SETMASK, &before, NULL);
 	return restart->has_thread;
 }
