@@ -6,8 +6,10 @@
 #include "core/base/error.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
+#include "core/os/data_dir.h"
 #include "core/os/small_file.h"
 
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -73,7 +75,18 @@ static bool is_inside(const char *dir, const char *outer_dir)
 	       (inner[strlen(outer)] == '\0' || inner[strlen(outer)] == '/');
 }
 
-void blx__earlier_leave_sign(const blx_node_opts *opts)
+static bool make_watermark(const char *path, struct blx__owner owner)
+{
+	bool is_made = blx__small_file_make(files, path, "", NULL) == 0;
+
+	if (!blx__owner_give(owner, (struct blx__at){AT_FDCWD, path}, S_IFREG) && is_made &&
+		files->ops->remove(files, path, NULL) == 0) {
+		is_made = blx__small_file_make(files, path, "", NULL) == 0;
+	}
+	return is_made;
+}
+
+void blx__earlier_leave_sign(const blx_node_opts *opts, const struct blx__data_dir *data)
 {
 	const char *path = opts->watermark_path;
 	const char *slash = path != NULL ? strrchr(path, '/') : NULL;
@@ -83,7 +96,7 @@ void blx__earlier_leave_sign(const blx_node_opts *opts)
 	if (path == NULL || dir == NULL) {
 		return;
 	}
-	if (blx__small_file_make(files, path, "", NULL) == 0) {
+	if (make_watermark(path, data->owner)) {
 		(void)files->ops->sync_dir(files, dir, NULL);
 	}
 	if (is_inside(dir, opts->data_dir)) {

@@ -9,12 +9,14 @@
 
 #include <blixard/node.h>
 
+struct blx__data_dir;
+
 /* Call before a bootstrap or the use of a bundle. BLX_ECLUSTER: there is a sign. Also fails if the
  * directory cannot take a member. */
 int blx__earlier_check(const blx_node_opts *opts, blx_error *error);
 
 /* Makes an empty watermark durably, unless there is one. Call it when the directory is complete,
  * and before the member runs. The member itself reports a watermark that it cannot write. */
-void blx__earlier_leave_sign(const blx_node_opts *opts);
+void blx__earlier_leave_sign(const blx_node_opts *opts, const struct blx__data_dir *data);
 
 #endif

@@ -14,7 +14,7 @@
 #include "cluster/raft/members.h"
 #include "core/base/error.h"
 #include "core/base/log.h"
-#include "core/os/data_dir.h"
+#include "core/os/data_path.h"
 #include "core/os/files.h"
 #include "store/request/invite.h"
 
@@ -224,11 +224,31 @@ static int check_dir(const blx_node_opts *opts, const struct blx__identity *own,
 	return rv;
 }
 
+static int make_or_check(
+	const blx_node_opts *opts, const struct blx__data_dir *dir, bool may_make, blx_error *error)
+{
+	struct blx__identity own;
+	int rv = blx__identity_read(&blx__files_posix, opts->data_dir, &own, error);
+
+	if (rv == 0) {
+		rv = check_dir(opts, &own, error);
+	} else if (rv == BLX_ENOENT && may_make) {
+		rv = make_dir(opts, error);
+		if (rv == 0) {
+			blx__data_dir_adopt(dir);
+		}
+	}
+	if (rv == 0 && may_make) {
+		blx__earlier_leave_sign(opts, dir);
+	}
+	return rv;
+}
+
 int blx__first_start(const blx_node_opts *opts, blx_error *error)
 {
 	int ways = (opts->token != NULL) + (opts->bundle != NULL) +
 		   ((opts->flags & BLX_NODE_BOOTSTRAP) != 0);
-	struct blx__identity own;
+	struct blx__first_dir first;
 	int rv;
 
 	if (ways > 1) {
@@ -239,17 +259,8 @@ int blx__first_start(const blx_node_opts *opts, blx_error *error)
 	if (ways == 0 && opts->name == NULL) {
 		return 0;
 	}
-	rv = blx__identity_read(&blx__files_posix, opts->data_dir, &own, error);
-	if (rv == 0) {
-		rv = check_dir(opts, &own, error);
-	} else if (rv == BLX_ENOENT && ways == 1) {
-		rv = make_dir(opts, error);
-		if (rv == 0) {
-			blx__data_dir_adopt(opts->data_dir);
-		}
-	}
-	if (rv == 0 && ways == 1) {
-		blx__earlier_leave_sign(opts);
-	}
+	blx__first_dir_begin(&first, opts->data_dir);
+	rv = make_or_check(opts, &first.dir, ways == 1, error);
+	blx__first_dir_end(&first);
 	return rv;
 }

@@ -16,12 +16,10 @@
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
-#include "core/os/data_dir.h"
 #include "core/os/stack.h"
 #include "core/os/tls/tls_files.h"
 #include "core/os/uv_env.h"
 
-#include <fcntl.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
@@ -99,15 +97,6 @@ static int open_inner(const blx_node_opts *opts, blx_node *node, blx_error *erro
 	return call.code;
 }
 
-static void open_data_dir(const blx_node_opts *opts, blx_node *node)
-{
-	blx__uv_env_open_data_dir(node->env, opts->data_dir);
-	if (opts->watermark_path != NULL) { /* the first start has left an empty one */
-		blx__data_dir_give(node->env->files->data_dir,
-			(struct blx__at){AT_FDCWD, opts->watermark_path}, S_IFREG);
-	}
-}
-
 /* Encrypts the connections of this member once it has a key. */
 static int open_tls(const blx_node_opts *opts, blx_node *node, blx_error *error)
 {
@@ -178,7 +167,7 @@ static int open_member(const blx_node_opts *opts, blx_node *node, blx_error *err
 
 	PRE(node->node == NULL);
 
-	open_data_dir(opts, node);
+	blx__uv_env_open_data_dir(node->env, opts->data_dir);
 	rv = open_tls(opts, node, error);
 	rv = rv != 0 ? rv : open_inner(opts, node, error);
 	if (rv != 0) {

@@ -69,37 +69,54 @@ static bool may_give(void)
 	return geteuid() == 0 && prctl(PR_GET_SECCOMP, 0UL, 0UL, 0UL, 0UL) <= 0;
 }
 
-/* The other user may put links into the directory, so the check and the change use one descriptor.
- * type 0: a directory, or a file with any content. */
-static void give(const struct blx__data_dir *dir, struct blx__at at, mode_t type)
+static bool is_of_type(const struct stat *info, mode_t type)
 {
-	int fd = blx__fd_openat(
-		at.fd, at.path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC, 0);
+	if (type == S_IFSOCK) {
+		return S_ISSOCK(info->st_mode) && info->st_nlink == 1;
+	}
+	return S_ISDIR(info->st_mode) ? type != S_IFREG
+				      : S_ISREG(info->st_mode) && info->st_nlink == 1 &&
+						(type == 0 || info->st_size == 0);
+}
+
+/* The other user may put links into the directory, so the check and the change use one descriptor.
+ * A socket keeps its group, because that may connect. type 0: a directory, or a file with any
+ * content. */
+static void give(struct blx__owner owner, struct blx__at at, mode_t type)
+{
+	int fd = blx__fd_openat(at.fd, at.path, O_PATH | O_NOFOLLOW | O_CLOEXEC, 0);
+	gid_t gid = type == S_IFSOCK ? (gid_t)-1 : owner.gid;
 	struct stat info;
 
 	if (fd < 0) {
 		return;
 	}
-	if (fstat(fd, &info) == 0 && info.st_uid == 0) {
-		bool is_dir = S_ISDIR(info.st_mode) && type != S_IFREG;
-		bool is_file = S_ISREG(info.st_mode) && info.st_nlink == 1 &&
-			       (type == 0 || info.st_size == 0);
+	if (fstat(fd, &info) == 0 && info.st_uid == 0 && is_of_type(&info, type) &&
+		fchownat(fd, "", owner.uid, gid, AT_EMPTY_PATH) != 0) {
+		int errnum = errno;
 
-		if ((is_dir || is_file) && fchown(fd, dir->uid, dir->gid) != 0) {
-			blx__log(BLX__LOG_WARN, "node", "give %s of %s to uid %u: %s", at.path,
-				dir->path, (unsigned)dir->uid, strerror(errno));
+		if (geteuid() == 0) {
+			blx__log(BLX__LOG_WARN, "node", "give %s to uid %u: %s", at.path,
+				(unsigned)owner.uid, strerror(errnum));
 		}
 	}
 	(void)close(fd);
 }
 
-void blx__data_dir_give(const struct blx__data_dir *dir, struct blx__at at, mode_t type)
+bool blx__owner_give(struct blx__owner owner, struct blx__at at, mode_t type)
 {
-	PRE(type == S_IFREG || type == S_IFDIR);
+	struct stat info;
 
-	if (dir != NULL && dir->uid != 0 && may_give()) {
-		give(dir, at, type);
+	PRE(type == S_IFREG || type == S_IFDIR || type == S_IFSOCK);
+
+	if (owner.uid == 0) {
+		return true;
 	}
+	if (may_give()) {
+		give(owner, at, type);
+	}
+	return geteuid() == 0 || fstatat(at.fd, at.path, &info, AT_SYMLINK_NOFOLLOW) != 0 ||
+	       info.st_uid != 0 || !is_of_type(&info, type);
 }
 
 /* A bundle may have the key of another member. The identity decides whose the member is, so it
@@ -119,7 +136,7 @@ static void give_entries(const struct blx__data_dir *dir, const char *name)
 
 	while (stream != NULL && (entry = readdir(stream)) != NULL) {
 		if (goes_first(entry->d_name)) {
-			give(dir, (struct blx__at){dirfd(stream), entry->d_name}, 0);
+			give(dir->owner, (struct blx__at){dirfd(stream), entry->d_name}, 0);
 		}
 	}
 	if (stream != NULL) {
@@ -127,22 +144,22 @@ static void give_entries(const struct blx__data_dir *dir, const char *name)
 	}
 }
 
-/* Returns whether the file is another user's, and this process is root. */
-static bool take_owner(struct blx__data_dir *dir, const char *name)
+static void find_owner(struct blx__data_dir *dir)
 {
 	struct stat info;
 
-	if (dir->path == NULL || geteuid() != 0 || fstatat(dir->fd, name, &info, 0) != 0) {
-		return false;
+	if (geteuid() != 0 || fstat(dir->fd, &info) != 0) {
+		return;
 	}
-	dir->uid = info.st_uid;
-	dir->gid = info.st_gid;
-	return dir->uid != 0;
+	dir->is_foreign = info.st_uid != 0;
+	(void)fstatat(dir->fd, IDENTITY_FILE, &info, AT_SYMLINK_NOFOLLOW);
+	dir->owner = (struct blx__owner){.uid = info.st_uid, .gid = info.st_gid};
+	dir->is_foreign = dir->is_foreign || info.st_uid != 0;
 }
 
 /* ---- life ---- */
 
-static void open_path(struct blx__data_dir *dir, const char *path)
+void blx__data_dir_open_quietly(struct blx__data_dir *dir, const char *path)
 {
 	int fd = blx__fd_open(path, O_PATH | O_DIRECTORY | O_CLOEXEC, 0);
 
@@ -156,34 +173,31 @@ static void open_path(struct blx__data_dir *dir, const char *path)
 	}
 	blx__unshared_add(fd);
 	dir->fd = fd;
+	find_owner(dir);
 }
 
 void blx__data_dir_open(struct blx__data_dir *dir, const char *path)
 {
-	open_path(dir, path);
-	if (take_owner(dir, IDENTITY_FILE) && !may_give()) {
+	blx__data_dir_open_quietly(dir, path);
+	if (dir->owner.uid != 0 && !may_give() && geteuid() == 0) {
 		blx__log(BLX__LOG_WARN, "node",
 			"%s belongs to uid %u, and root cannot give it new files under a filter of "
 			"system calls; run the member as that user",
-			path, (unsigned)dir->uid);
+			path, (unsigned)dir->owner.uid);
 	}
 }
 
 /* A first start accepts no directory that has other files than its own. */
-void blx__data_dir_adopt(const char *path)
+void blx__data_dir_adopt(const struct blx__data_dir *dir)
 {
-	struct blx__data_dir dir;
-
-	open_path(&dir, path);
-	if (take_owner(&dir, ".") && may_give()) {
+	if (dir->owner.uid != 0 && may_give()) {
 		blx__log(BLX__LOG_INFO, "node",
-			"%s belongs to uid %u, so that user gets the member's files", path,
-			(unsigned)dir.uid);
-		give_entries(&dir, "wal");
-		give_entries(&dir, ".");
-		give(&dir, (struct blx__at){dir.fd, IDENTITY_FILE}, 0);
+			"%s belongs to uid %u, so that user gets the member's files", dir->path,
+			(unsigned)dir->owner.uid);
+		give_entries(dir, "wal");
+		give_entries(dir, ".");
+		give(dir->owner, (struct blx__at){dir->fd, IDENTITY_FILE}, 0);
 	}
-	blx__data_dir_finish(&dir);
 }
 
 void blx__data_dir_finish(struct blx__data_dir *dir)

@@ -5,9 +5,10 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/unshared_fd.h"
-#include "core/os/data_dir.h"
+#include "core/os/data_path.h"
 #include "core/os/fd.h"
 #include "core/os/fiber.h"
+#include "core/os/umask.h"
 #include "core/os/unlink.h"
 
 #include <dirent.h>
@@ -47,11 +48,6 @@ static int fd_of(const struct blx__file *file)
 	return ((const struct posix_file *)file)->fd;
 }
 
-static struct blx__at at_of(const struct blx__files *files, const char *path)
-{
-	return blx__data_dir_at(files->data_dir, path);
-}
-
 /* Finds the owner if the path is, or lies below, another user's file in a directory of this user.
  */
 static bool find_other_owner(const char *path, uid_t *ret_uid)
@@ -78,6 +74,13 @@ static int fail(blx_error *error, const char *what, const char *path, int errnum
 	int code = errnum == EMFILE || errnum == ENFILE ? BLX_EBUSY : blx__code_of_errno(errnum);
 	uid_t uid;
 
+	if (errnum == BLX__ERRNO_FOREIGN_LINK) {
+		return blx__error_set(error, BLX_EPERM,
+			"%s %s: root does not follow a user's link to a directory of another "
+			"owner; "
+			"remove the link, or give it to root with \"chown -h\"",
+			what, path);
+	}
 	if (errnum == EACCES && find_other_owner(path, &uid)) {
 		return blx__error_set(error, code,
 			"%s %s: %s; it belongs to uid %u: give all such files back to uid %u with "
@@ -101,9 +104,8 @@ static int open_flags(unsigned flags)
 }
 
 /* Sets is_shared. Returns the descriptor, or -1 with errno. */
-static int open_unshared(struct posix_file *file, int flags)
+static int open_unshared(struct posix_file *file, struct blx__at at, int flags)
 {
-	struct blx__at at = at_of(file->file.files, file->file.path);
 	unsigned forks = blx__unshared_forks();
 	int fd;
 
@@ -117,22 +119,46 @@ static int open_unshared(struct posix_file *file, int flags)
 	return fd;
 }
 
-static void give(const struct blx__files *files, const char *path, mode_t type)
+static void close_unshared(int fd)
 {
-	struct blx__at at = at_of(files, path);
+	blx__unshared_remove(fd);
+	(void)close(fd);
+}
 
-	if (at.fd != AT_FDCWD) {
-		blx__data_dir_give(files->data_dir, at, type);
+static int open_or_create(struct posix_file *file, struct blx__at at, unsigned flags)
+{
+	int fd = open_unshared(file, at, open_flags(flags));
+
+	if (fd >= 0 && (flags & BLX__OPEN_CREATE) != 0) {
+		blx__umask_undo_file(fd);
 	}
+	return fd;
+}
+
+/* Only a file that this call has made may be made again: another one may be locked. */
+static int open_and_give(struct posix_file *file, const struct blx__data_path *path, unsigned flags)
+{
+	struct blx__at at = path->at;
+	bool gives = (flags & BLX__OPEN_CREATE) != 0 && path->owner.uid != 0;
+	struct stat info;
+	bool is_new = gives && fstatat(at.fd, at.path, &info, AT_SYMLINK_NOFOLLOW) != 0;
+	int fd = open_or_create(file, at, flags);
+
+	if (fd >= 0 && gives && !blx__owner_give(path->owner, at, S_IFREG) && is_new &&
+		unlinkat(at.fd, at.path, 0) == 0) {
+		close_unshared(fd);
+		fd = open_or_create(file, at, flags);
+	}
+	return fd;
 }
 
 static int open_fd(struct posix_file *file, unsigned flags)
 {
-	int fd = open_unshared(file, open_flags(flags));
+	BLX__CLEANUP_DATA_PATH struct blx__data_path found;
+	int fd = blx__data_path_resolve(file->file.files->data_dir, file->file.path, false, &found)
+			 ? open_and_give(file, &found, flags)
+			 : -1;
 
-	if (fd >= 0 && (flags & BLX__OPEN_CREATE) != 0) {
-		give(file->file.files, file->file.path, S_IFREG);
-	}
 	if (fd >= 0 && (flags & BLX__OPEN_DIRECT) != 0) {
 		/* Some file systems do not support O_DIRECT. If open() asks for it, they
 		 * refuse only after they have made the file, and a retry with O_EXCL then
@@ -172,8 +198,7 @@ static void posix_close_file(struct blx__file *file)
 		(void)fcntl(fd_of(file), F_OFD_SETLK, &unlock);
 	}
 	/* Whatever had to be durable was synced before, so a failure here does not matter. */
-	blx__unshared_remove(fd_of(file));
-	(void)close(fd_of(file));
+	close_unshared(fd_of(file));
 	blx__free(file->path);
 	blx__free(file);
 }
@@ -346,13 +371,17 @@ static int posix_size(struct blx__file *file, uint64_t *ret_size, blx_error *err
 static bool reopen_if_shared(struct posix_file *file)
 {
 	while (file->is_shared) {
-		int fd = open_unshared(file, fcntl(file->fd, F_GETFL) | O_CLOEXEC | O_NOFOLLOW);
+		BLX__CLEANUP_DATA_PATH struct blx__data_path found;
+		int flags = fcntl(file->fd, F_GETFL) | O_CLOEXEC | O_NOFOLLOW;
+		int fd = blx__data_path_resolve(
+				 file->file.files->data_dir, file->file.path, false, &found)
+				 ? open_unshared(file, found.at, flags)
+				 : -1;
 
 		if (fd < 0) {
 			return false;
 		}
-		blx__unshared_remove(file->fd);
-		(void)close(file->fd);
+		close_unshared(file->fd);
 		file->fd = fd;
 	}
 	return true;
@@ -385,12 +414,13 @@ static int posix_lock(struct blx__file *file, blx_error *error)
 static int posix_rename(
 	const struct blx__files *files, const char *from, const char *to, blx_error *error)
 {
-	struct blx__at old = at_of(files, from);
-	struct blx__at new = at_of(files, to);
+	BLX__CLEANUP_DATA_PATH struct blx__data_path old = {.owns_fd = false};
+	BLX__CLEANUP_DATA_PATH struct blx__data_path new = {.owns_fd = false};
+	bool is_renamed = blx__data_path_resolve(files->data_dir, from, false, &old) &&
+			  blx__data_path_resolve(files->data_dir, to, false, &new) &&
+			  renameat(old.at.fd, old.at.path, new.at.fd, new.at.path) == 0;
 
-	return renameat(old.fd, old.path, new.fd, new.path) == 0
-		       ? 0
-		       : fail(error, "rename", from, errno);
+	return is_renamed ? 0 : fail(error, "rename", from, errno);
 }
 
 static int posix_remove(const struct blx__files *files, const char *path, blx_error *error)
@@ -398,13 +428,28 @@ static int posix_remove(const struct blx__files *files, const char *path, blx_er
 	return blx__unlink_gradually(files, path) == 0 ? 0 : fail(error, "remove", path, errno);
 }
 
+static bool make_dir_at(struct blx__at at)
+{
+	if (mkdirat(at.fd, at.path, 0700) != 0) {
+		return false;
+	}
+	blx__umask_undo_dir(at.fd, at.path);
+	return true;
+}
+
 static int posix_make_dir(const struct blx__files *files, const char *path, blx_error *error)
 {
-	struct blx__at at = at_of(files, path);
+	BLX__CLEANUP_DATA_PATH struct blx__data_path found;
+	bool is_made = blx__data_path_resolve(files->data_dir, path, false, &found) &&
+		       make_dir_at(found.at);
+	struct blx__at at = found.at;
 	struct stat info;
 
-	if (mkdirat(at.fd, at.path, 0700) == 0) {
-		give(files, path, S_IFDIR);
+	if (is_made && !blx__owner_give(found.owner, at, S_IFDIR) &&
+		unlinkat(at.fd, at.path, AT_REMOVEDIR) == 0) {
+		is_made = make_dir_at(at);
+	}
+	if (is_made) {
 		return 0;
 	}
 	if (errno == EEXIST && fstatat(at.fd, at.path, &info, 0) == 0) {
@@ -415,8 +460,11 @@ static int posix_make_dir(const struct blx__files *files, const char *path, blx_
 
 static int posix_sync_dir(const struct blx__files *files, const char *path, blx_error *error)
 {
-	struct blx__at at = at_of(files, path);
-	int fd = blx__fd_openat(at.fd, at.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0);
+	BLX__CLEANUP_DATA_PATH struct blx__data_path found;
+	int fd = blx__data_path_resolve(files->data_dir, path, true, &found)
+			 ? blx__fd_openat(found.at.fd, found.at.path,
+				   O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0)
+			 : -1;
 	int rv = 0;
 
 	if (fd < 0) {
@@ -494,7 +542,10 @@ static int posix_list(const struct blx__files *files, const char *path,
 	void (*cb)(const char *name, void *data), void *data, blx_error *error)
 {
 	struct names names = {NULL, 0, 0};
-	int rv = names_read(&names, at_of(files, path), path, error);
+	BLX__CLEANUP_DATA_PATH struct blx__data_path found;
+	int rv = blx__data_path_resolve(files->data_dir, path, true, &found)
+			 ? names_read(&names, found.at, path, error)
+			 : fail(error, "list", path, errno);
 	size_t i;
 
 	if (rv == 0 && names.count > 0) {

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_os = static_library('blx-os',
   files(
-    'absolute_path.c', 'address.c', 'as_user.c', 'cancel.c', 'data_dir.c', 'dir_owner.c',
+    'absolute_path.c', 'address.c', 'as_user.c', 'cancel.c', 'data_dir.c', 'data_path.c', 'dir_owner.c',
     'fd.c', 'fiber.c', 'files_posix.c',
     'boot_id.c', 'link.c', 'memory_limit.c', 'private_file.c', 'process.c', 'resident.c', 'shell.c', 'small_file.c',
     'spare_fds.c', 'stack.c', 'stalls.c', 'suspension.c',
@@ -9,7 +9,7 @@ lib_os = static_library('blx-os',
     'tls/keys.c', 'tls/next_key.c', 'tls/openssl.c', 'tls/openssl_gate.c',
     'tls/seal.c', 'tls/seal_file.c', 'tls/sha256.c', 'tls/tls.c',
     'tls/tls_codec.c', 'tls/tls_context.c', 'tls/tls_files.c', 'tls/tls_step.c',
-    'tls/tls_stream.c', 'trust.c', 'unlink.c',
+    'tls/tls_stream.c', 'trust.c', 'umask.c', 'unlink.c',
     'uv_env.c', 'uv_listen.c', 'uv_lookup.c', 'uv_loop.c',
     'uv_pipe_guard.c',
     'uv_stream.c', 'uv_timer.c', 'uv_work.c'),

@@ -2,7 +2,7 @@
 #include "core/os/unlink.h"
 
 #include "core/base/mem.h"
-#include "core/os/data_dir.h"
+#include "core/os/data_path.h"
 #include "core/os/fd.h"
 #include "core/os/fiber.h"
 
@@ -64,9 +64,10 @@ static void truncate_in_steps(int fd, off_t size)
 
 int blx__unlink_gradually(const struct blx__files *files, const char *path)
 {
-	struct blx__at at = blx__data_dir_at(files->data_dir, path);
-	int fd = open_if_large(at);
-	int rv = unlinkat(at.fd, at.path, 0);
+	BLX__CLEANUP_DATA_PATH struct blx__data_path found;
+	bool is_found = blx__data_path_resolve(files->data_dir, path, false, &found);
+	int fd = is_found ? open_if_large(found.at) : -1;
+	int rv = is_found ? unlinkat(found.at.fd, found.at.path, 0) : -1;
 	int errnum = errno;
 	struct stat info;
 

@@ -95,44 +95,80 @@ static void on_connection(uv_poll_t *poll, int status, int events)
 	}
 }
 
-/* Returns whether a process answers at the unix socket. If none does, a dead process has
- * left it. */
-static bool is_answered(const struct blx__address *address)
+/* Returns 0 if a process answers at the unix socket. ECONNREFUSED: a dead process has left it. */
+static int probe(const struct blx__address *address)
 {
 	int fd = blx__fd_socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK);
-	int rv;
+	int errnum;
 
 	if (fd < 0) {
-		return true;
+		return errno;
 	}
-	rv = connect(fd, (const struct sockaddr *)&address->storage, address->len);
+	errnum = connect(fd, (const struct sockaddr *)&address->storage, address->len) == 0 ? 0
+											    : errno;
 	(void)close(fd);
-	return rv == 0 || errno != ECONNREFUSED;
+	return errnum;
 }
 
-static int bind_unix(int fd, const struct blx__address *address, const char *text, blx_error *error)
+static int remove_stale(const struct blx__address *address, const char *text, blx_error *error)
+{
+	const char *path = ((const struct sockaddr_un *)&address->storage)->sun_path;
+	struct stat info;
+	int errnum;
+
+	if (lstat(path, &info) != 0) {
+		return 0;
+	}
+	if (!S_ISSOCK(info.st_mode)) {
+		return blx__error_set(error, BLX_EINUSE,
+			"listen at %s: the path exists, and is not a socket", text);
+	}
+	errnum = probe(address);
+	if (errnum == EACCES) {
+		return blx__error_set(error, BLX_EPERM,
+			"listen at %s: the socket belongs to uid %u, and uid %u may not connect to "
+			"it; remove it if its process has ended",
+			text, (unsigned)info.st_uid, (unsigned)geteuid());
+	}
+	if (errnum != ECONNREFUSED) {
+		return blx__error_set(
+			error, BLX_EINUSE, "listen at %s: another process listens there", text);
+	}
+	(void)unlink(path);
+	return 0;
+}
+
+/* Returns 0 or a value of errno. may_repeat: see blx__owner_give(). */
+/* NOLINTNEXTLINE(misc-no-recursion): it repeats once */
+static int bind_and_give(
+	struct blx__listener *listener, const struct blx__address *address, bool may_repeat)
 {
 	const struct sockaddr_un *un = (const struct sockaddr_un *)&address->storage;
-	struct stat info;
+	struct blx__at at = {.fd = AT_FDCWD, .path = un->sun_path};
+	int errnum;
 
-	if (lstat(un->sun_path, &info) == 0) {
-		if (!S_ISSOCK(info.st_mode)) {
-			return blx__error_set(error, BLX_EINUSE,
-				"listen at %s: the path exists, and is not a socket", text);
-		}
-		if (is_answered(address)) {
-			return blx__error_set(error, BLX_EINUSE,
-				"listen at %s: another process listens there", text);
-		}
-		(void)unlink(un->sun_path);
+	if (bind(listener->fd, (const struct sockaddr *)un, address->len) != 0) {
+		return errno;
 	}
-	if (bind(fd, (const struct sockaddr *)un, address->len) != 0 ||
-		chmod(un->sun_path, blx__socket_mode()) != 0) {
-		int code = blx__code_of_errno(errno);
+	errnum = chmod(at.path, blx__socket_mode()) == 0 ? 0 : errno;
+	if (blx__owner_give(listener->uv->data_dir.owner, at, S_IFSOCK) || !may_repeat ||
+		unlink(at.path) != 0) {
+		return errnum;
+	}
+	blx__unshared_close(listener->fd);
+	listener->fd = blx__fd_unshared_socket(AF_UNIX);
+	return listener->fd >= 0 ? bind_and_give(listener, address, false) : errno;
+}
 
-		return blx__error_set(error, code, "listen at %s: %s", text, strerror(errno));
-	}
-	return 0;
+static int bind_unix(struct blx__listener *listener, const struct blx__address *address,
+	const char *text, blx_error *error)
+{
+	int rv = remove_stale(address, text, error);
+	int errnum = rv == 0 ? bind_and_give(listener, address, true) : 0;
+
+	return errnum == 0 ? rv
+			   : blx__error_set(error, blx__code_of_errno(errnum), "listen at %s: %s",
+				     text, strerror(errnum));
 }
 
 static int bind_tcp(int fd, const struct blx__address *address, const char *text, blx_error *error)
@@ -167,7 +203,7 @@ static int listen_fd(struct blx__listener *listener, const struct blx__address *
 	if (listener->fd < 0) {
 		return blx__error_set(error, BLX_EBUSY, "listen at %s: %s", text, strerror(errno));
 	}
-	rv = address->is_unix ? bind_unix(listener->fd, address, text, error)
+	rv = address->is_unix ? bind_unix(listener, address, text, error)
 			      : bind_tcp(listener->fd, address, text, error);
 	if (rv != 0) {
 		return rv;
