@@ -15,6 +15,7 @@
 #include "core/os/fiber.h"
 #include "core/os/files.h"
 #include "core/os/uv_env.h"
+#include "core/os/uv_nested.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -22,7 +23,7 @@
 /* Between two attempts to lock the directory. A reload is without a member for about this long. */
 #define LOCK_POLL_MS 20
 
-/* Between two slices of the fiber. */
+/* Between two slices of a fiber that does not wait in a loop. */
 #define SLICE_PAUSE_MS 1
 
 #define RETRY_MIN_MS   50
@@ -48,7 +49,8 @@ struct blx__opener {
 
 	bool is_preparing; /* step 2 runs, and owns result */
 	struct blx__work work;
-	struct blx__fiber *fiber; /* owned; only while step 2 runs without threads */
+	struct blx__fiber *fiber;   /* owned; only while step 2 runs without threads */
+	struct blx__nested *nested; /* owned; only while the fiber waits in a loop */
 	struct blx__cancel cancel;
 	blx_error result;
 
@@ -180,8 +182,12 @@ static bool slice_run(struct blx__opener *opener)
 /* A fiber cannot be abandoned, so without memory for the timer it runs to its end. */
 static void slice(struct blx__opener *opener)
 {
+	blx__nested_end(opener->nested);
+	opener->nested = NULL;
 	while (!slice_run(opener)) {
-		if (blx__timer_start_ms(opener->env, &opener->timer, SLICE_PAUSE_MS) == 0) {
+		opener->nested = blx__nested_wait(opener->env, &opener->timer);
+		if (opener->nested != NULL ||
+			blx__timer_start_ms(opener->env, &opener->timer, SLICE_PAUSE_MS) == 0) {
 			return;
 		}
 	}
@@ -288,6 +294,9 @@ void blx__opener_stop(struct blx__opener *opener)
 	opener->is_stopped = true;
 	if (opener->is_preparing) {
 		blx__cancel_request(&opener->cancel, BLX__CANCEL_ALWAYS);
+		if (opener->nested != NULL) { /* a post of this thread wakes no loop */
+			(void)blx__timer_start_ms(opener->env, &opener->timer, 0);
+		}
 	} else {
 		blx__timer_stop(opener->env, &opener->timer);
 	}

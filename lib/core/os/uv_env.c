@@ -431,6 +431,26 @@ static void run_end(struct blx__uv *uv)
 	atomic_store(&uv->running, 0);
 }
 
+static _Thread_local struct blx__env *paused;
+
+/* Not inlined, because a fiber may continue on another thread than it has paused on. */
+__attribute__((noinline)) struct blx__env *blx__uv_take_paused(void)
+{
+	struct blx__env *env = paused;
+
+	paused = NULL;
+	return env;
+}
+
+static void yield(struct blx__uv *uv)
+{
+	if (blx__fiber_is_running()) {
+		paused = atomic_load(&uv->stop) ? NULL : &uv->env;
+		blx__fiber_yield();
+		(void)blx__uv_take_paused();
+	}
+}
+
 void blx__uv_env_run(struct blx__env *env)
 {
 	struct blx__uv *uv = blx__uv_of(env);
@@ -442,7 +462,7 @@ void blx__uv_env_run(struct blx__env *env)
 		if (has_works(uv)) {
 			works_turn(uv);
 		}
-		blx__fiber_yield();
+		yield(uv);
 	}
 	atomic_store(&uv->stop, false);
 	run_end(uv);

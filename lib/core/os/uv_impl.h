@@ -109,4 +109,8 @@ void blx__worker_finish(struct blx__worker *worker);
 
 extern const struct blx__net_ops blx__uv_net_ops;
 
+/* Returns, once, the env in whose loop a fiber of this thread has just paused. NULL: the fiber has
+ * other work than to wait for that loop. */
+struct blx__env *blx__uv_take_paused(void);
+
 #endif
