@@ -31,6 +31,34 @@ static int print_values(const struct ctx *ctx, blx_export *values)
 	return EXIT_OK;
 }
 
+/* The lines cannot say it, because an import of release 0.4 refuses unknown fields. */
+static void hint_expiring(struct ctx *ctx, const char *path)
+{
+	static const char query[] = "SELECT count(*) FROM kv WHERE expires AND "
+				    "(path = ?1 OR (path > ?1 || '/' AND path < ?1 || '0')) AND "
+				    "(?1 != '' OR substr(path, 1, 2) != '/:')";
+	char root[BLX_PATH_LEN_MAX + 1] = "";
+	const char *params[] = {root};
+	blx_sql_opts opts = {.size = sizeof opts,
+		.timeout_ms = ctx_left_ms(ctx),
+		.consistency = BLX_READ_LINEARIZABLE,
+		.params = params,
+		.params_count = 1};
+	blx_sql *rows = NULL;
+
+	memcpy(root, path, strlen(path) - (path[strlen(path) - 1] == '/'));
+	if (blx_sql_query(ctx->client, query, &opts, &rows, NULL) != 0 || blx_sql_next(rows) != 1) {
+		hint(ctx, "blixard: the export has no expiries: an import makes each value "
+			  "permanent");
+	} else if (blx_sql_integer(rows, 0) > 0) {
+		hint(ctx,
+			"blixard: exported values that lose their expiry, and that an import makes "
+			"permanent: %" PRId64,
+			blx_sql_integer(rows, 0));
+	}
+	blx_sql_free(rows);
+}
+
 VERB(kv_export, VERB_MEMBER | VERB_LONG)
 {
 	const char *path = arg_word(ctx, 0, "/");
@@ -42,5 +70,7 @@ VERB(kv_export, VERB_MEMBER | VERB_LONG)
 	ctx_default_timeout(ctx, EXPORT_MS);
 	progress_begin(ctx);
 	CALL(ctx, blx_export_open, path, ctx_left_ms(ctx), &values);
-	return print_values(ctx, KEEP(ctx, values));
+	(void)KEEP(ctx, values);
+	hint_expiring(ctx, path);
+	return print_values(ctx, values);
 }

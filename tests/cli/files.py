@@ -32,6 +32,14 @@ class Transfer(WithMember):
         self.blixard("kv", "import", "--prefix", "/copy/", stdin=self.blixard("kv", "export", "/b/").stdout)
         self.assertEqual(self.export("/copy"), {"/copy" + path: value for path, value in values.items()})
 
+    def test_an_export_counts_the_values_that_lose_their_expiry(self):
+        for path in ("/ttl", "/ttl/a", "/ttl0", "/ttl-"):
+            self.blixard("kv", "put", path, "1", "--ttl", "1h")
+        self.blixard("kv", "put", "/ttl/plain", "1")
+        self.assertRegex(self.blixard("kv", "export", "/ttl/").err, r"lose their expiry.*: 2\n")
+        self.assertRegex(self.blixard("kv", "export").err, r"lose their expiry.*: 4\n")
+        self.assertNotIn("expir", self.blixard("kv", "export", "/ttl/plain").err)
+
     def test_the_whole_store_leaves_out_the_system(self):
         self.blixard("config", "set", "drain.parallel", "3")
         self.assertEqual([path for path in self.export() if path.startswith("/:")], [])
