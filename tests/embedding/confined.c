@@ -4,10 +4,13 @@
 
 #include "support/port.h"
 
+#include <blixard/blixard-ops.h>
 #include <errno.h>
 #include <ftw.h>
+#include <glob.h>
 #include <grp.h>
 #include <limits.h>
+#include <linux/capability.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <sched.h>
@@ -128,6 +131,8 @@ static void on_log(int level, const char *component, const char *message, void *
 	__atomic_add_fetch(&warnings, strstr(message, "watermark") != NULL, __ATOMIC_RELAXED);
 }
 
+static uint32_t more_flags;
+
 static blx_node *create(void)
 {
 	blx_node_opts opts = small_opts("d");
@@ -135,7 +140,7 @@ static blx_node *create(void)
 
 	opts.name = "n1";
 	opts.address = address;
-	opts.flags = BLX_NODE_BOOTSTRAP;
+	opts.flags = BLX_NODE_BOOTSTRAP | more_flags;
 	opts.socket_path = "s";
 	opts.watermark_path = "watermark";
 	OK(blx_node_create(&opts, &node, &last_error));
@@ -212,9 +217,8 @@ static void stay_root(void)
 	blx_node *node = run(create());
 
 	OK(blx_shard_add(blx_node_client(node), "s", "/s", 4, &shards, &last_error));
-	fill(node);
-	blx_node_free(node);
-	OK(nftw("d", is_of_root, 16, FTW_PHYS));
+	work(node); /* long enough for a new watermark */
+	OK(nftw(".", is_of_root, 16, FTW_PHYS));
 }
 
 static void begin_as_root(void)
@@ -258,7 +262,6 @@ static void start_then_enter_chroot_around(void)
 	blx_node *node = run(create());
 	blx_client *client;
 
-	OK(chown("s", NOBODY, NOBODY));
 	enter(".");
 	become(NOBODY);
 	client = open_socket("s");
@@ -315,6 +318,215 @@ static void a_first_start_needs_no_right_to_read_the_parent(void)
 	become(NOBODY);
 	bootstrap_one();
 	blx_node_free(start("d"));
+	_exit(0);
+}
+
+static void begin_in_empty_dir(void)
+{
+	begin_as_root();
+	OK(mkdir("d", 0700));
+	OK(chown("d", NOBODY, NOBODY));
+}
+
+static bool waits_for_first_file;
+
+static void start_without_wait_and_drop(void)
+{
+	blx_node *node = create();
+
+	OK(blx_node_start(node, &last_error));
+	while (access(waits_for_first_file ? "d/key.pem" : "d/LOCK", F_OK) != 0) {
+		OK(blx_node_failure(node, &last_error));
+		usleep(50);
+	}
+	become(NOBODY);
+	OK(blx_node_ready_wait(node, 60000, &last_error));
+	fill(node);
+	blx_node_free(node);
+	OK(nftw(".", is_of_root, 16, FTW_PHYS));
+}
+
+static void root_drops_during_a_first_start(void)
+{
+	more_flags = BLX_NODE_NO_WAIT;
+	begin_in_empty_dir();
+	in_child(start_without_wait_and_drop);
+	OK(mkdir("again", 0700));
+	OK(chdir("again"));
+	begin_in_empty_dir();
+	waits_for_first_file = true;
+	in_child(start_without_wait_and_drop);
+}
+
+static void start_drop_connect_crash(void)
+{
+	(void)run(create());
+	become(NOBODY);
+	OK(blx_put(open_socket("s"), "/a", "1", 1, NULL, NULL, &last_error));
+}
+
+static void drop_and_be_told_of_the_socket(void)
+{
+	become(NOBODY);
+	CHECK(blx_node_start(create(), &last_error) == BLX_EPERM);
+	CHECK(strstr(last_error.message, "the socket belongs to uid 0") != NULL);
+}
+
+static void drop_and_start(void)
+{
+	become(NOBODY);
+	blx_node_free(run(create()));
+}
+
+static void the_socket_goes_to_the_user_too(void)
+{
+	begin_in_empty_dir();
+	in_child(start_drop_connect_crash);
+	in_child(drop_and_start);
+	in_child(start_drop_connect_crash);
+	OK(chown("s", 0, 0));
+	in_child(drop_and_be_told_of_the_socket);
+}
+
+static void link_snapshots(const char *target, uid_t uid)
+{
+	OK(remove("d/snapshots"));
+	OK(symlink(target, "d/snapshots"));
+	OK(lchown("d/snapshots", uid, uid));
+}
+
+static void check_link_is_refused(void)
+{
+	blx_node_opts opts = small_opts("d");
+	blx_node *node;
+
+	CHECK(blx_node_create(&opts, &node, &last_error) == BLX_EPERM);
+	CHECK(strstr(last_error.message, "does not follow") != NULL);
+}
+
+static void root_follows_no_link_of_the_user_to_a_directory_of_root(void)
+{
+	blx_node *node;
+
+	begin_in_empty_dir();
+	OK(mkdir("roots", 0700));
+	blx_node_free(run(create()));
+	link_snapshots("../roots", NOBODY);
+	check_link_is_refused();
+	OK(symlink("roots", "hop"));
+	OK(lchown("hop", NOBODY, NOBODY));
+	link_snapshots("../hop", 0);
+	check_link_is_refused();
+	OK(rmdir("roots")); /* it is empty */
+
+	OK(mkdir("disk", 0700));
+	link_snapshots("../disk", 0);
+	node = run(create());
+	fill(node);
+	blx_node_free(node);
+	CHECK(rmdir("disk") != 0);
+	OK(chown("disk", NOBODY, NOBODY));
+	link_snapshots("../disk", NOBODY);
+	check_filled("d");
+}
+
+static int has_wrong_mode(const char *path, const struct stat *info, int kind, struct FTW *walk)
+{
+	return (info->st_mode & 0777) != (S_ISDIR(info->st_mode) ? 0700 : 0600);
+}
+
+static void a_umask_takes_no_right_from_the_owner(void)
+{
+	snprintf(address, sizeof address, "127.0.0.1:%u", free_port());
+	if (geteuid() == 0 && chown(".", NOBODY, NOBODY) == 0) {
+		become(NOBODY);
+	}
+	umask(0777);
+	for (int i = 0; i < 2; i++) {
+		blx_node *node = run(create());
+
+		fill(node);
+		blx_node_free(node);
+	}
+	OK(nftw(".", has_wrong_mode, 16, FTW_PHYS));
+	_exit(0);
+}
+
+/* ---- capabilities ---- */
+
+static void keep_only(uint32_t caps)
+{
+	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+	struct __user_cap_data_struct sets[2] = {{.effective = caps, .permitted = caps}};
+
+	OK((int)syscall(SYS_capset, &header, sets));
+}
+
+/* A build may lack the server for HTTP. */
+static blx_node *run_with_servers(void)
+{
+	char text[32];
+	blx_http_opts http_opts = {.size = sizeof http_opts, .address = text};
+	blx_dns_opts dns_opts = {.size = sizeof dns_opts, .address = text};
+	blx_node *node = run(create());
+	blx_http *http;
+	blx_dns *dns;
+	int rv;
+
+	snprintf(text, sizeof text, "127.0.0.1:%u", free_port());
+	rv = blx_http_start(blx_node_client(node), &http_opts, &http, &last_error);
+	CHECK(rv == 0 || rv == BLX_ENOSYS);
+	snprintf(text, sizeof text, "127.0.0.1:%u", free_port());
+	rv = blx_dns_start(blx_node_client(node), &dns_opts, &dns, &last_error);
+	CHECK(rv == 0 || rv == BLX_ENOSYS);
+	fill(node);
+	return node;
+}
+
+/* Only this thread has the one capability. */
+static void check_threads_have_none(void)
+{
+	size_t count = 0;
+	glob_t found;
+
+	OK(glob("/proc/self/task/*/status", 0, NULL, &found));
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		FILE *file = fopen(found.gl_pathv[i], "r");
+		char text[4096] = "";
+
+		if (file != NULL && fread(text, 1, sizeof text - 1, file) > 0) {
+			bool has_none = strstr(text, "CapPrm:\t0000000000000000") != NULL;
+
+			CHECK(has_none || strstr(text, "CapPrm:\t0000000000000400") != NULL);
+			count += !has_none;
+		}
+		CHECK(file == NULL || fclose(file) == 0);
+	}
+	CHECK(found.gl_pathc > 2 && count == 1);
+}
+
+static void threads_lose_their_capabilities_with_root(void)
+{
+	blx_node *node;
+
+	begin_in_empty_dir();
+	OK(prctl(PR_SET_KEEPCAPS, 1UL, 0UL, 0UL, 0UL));
+	node = run_with_servers();
+	become(NOBODY);
+	keep_only(1U << CAP_NET_BIND_SERVICE);
+	check_threads_have_none();
+	fill(node);
+	_exit(0);
+}
+
+static void threads_inherit_no_spare_capabilities(void)
+{
+	begin_in_empty_dir();
+	OK(prctl(PR_SET_KEEPCAPS, 1UL, 0UL, 0UL, 0UL));
+	become(NOBODY);
+	(void)run_with_servers();
+	keep_only(1U << CAP_NET_BIND_SERVICE);
+	check_threads_have_none();
 	_exit(0);
 }
 
@@ -380,6 +592,12 @@ const struct host_case confined_cases[] = {
 	{"chroot-denied", a_drop_in_a_chroot_that_loses_access_is_named},
 	{"drop-root-again", a_daemon_that_gives_its_files_away_starts_again},
 	{"drop-root-no-chown", root_drops_at_any_time_without_a_chown},
+	{"drop-root-no-wait", root_drops_during_a_first_start},
+	{"drop-root-socket", the_socket_goes_to_the_user_too},
+	{"drop-root-keepcaps", threads_lose_their_capabilities_with_root},
+	{"drop-root-capset", threads_inherit_no_spare_capabilities},
+	{"foreign-links", root_follows_no_link_of_the_user_to_a_directory_of_root},
+	{"umask", a_umask_takes_no_right_from_the_owner},
 	{"closed-parent", a_first_start_needs_no_right_to_read_the_parent},
 	{"shared-uid", a_shared_uid_admits_its_own_user_alone},
 	{NULL, NULL},

@@ -5,12 +5,15 @@
 #include "support/port.h"
 
 #include <blixard/blixard-ops.h>
+#include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -197,9 +200,109 @@ static void a_daemonized_child_creates_the_member_again(void)
 	CHECK(read(done[0], &byte, 1) == 0); /* the daemon has ended */
 }
 
+#define LOGS_COUNT 40
+
+static FILE *logs[LOGS_COUNT];
+
+static void close_all_and_open_logs(void)
+{
+	for (int fd = STDERR_FILENO + 1; fd < 256; fd++) {
+		(void)close(fd);
+	}
+	for (int i = 0; i < LOGS_COUNT; i++) {
+		char name[16];
+
+		snprintf(name, sizeof name, "log%d", i);
+		logs[i] = fopen(name, i % 2 == 0 ? "a" : "ae");
+		CHECK(logs[i] != NULL);
+	}
+}
+
+/* Each generation writes a byte to each log, which only exit() flushes. */
+static void descend(int generations)
+{
+	pid_t pid = 0;
+
+	while (--generations > 0 && (pid = fork()) == 0) {
+		/* The child continues. */
+	}
+	CHECK(pid == 0 || has_succeeded(pid));
+	for (int i = 0; i < LOGS_COUNT; i++) {
+		CHECK(fcntl(fileno(logs[i]), F_GETFD) == (i % 2 == 0 ? 0 : FD_CLOEXEC));
+		CHECK(fputc('x', logs[i]) == 'x');
+	}
+	exit(0);
+}
+
+static void check_daemon(void (*prepare)(void))
+{
+	pid_t pid = fork();
+
+	if (pid == 0) {
+		prepare();
+		close_all_and_open_logs();
+		descend(3);
+	}
+	CHECK(has_succeeded(pid));
+	for (int i = 0; i < LOGS_COUNT; i++) {
+		struct stat info;
+		char name[16];
+
+		snprintf(name, sizeof name, "log%d", i);
+		CHECK(stat(name, &info) == 0 && info.st_size == 3);
+	}
+}
+
+static void do_nothing(void)
+{
+}
+
+static void a_child_that_closes_all_descriptors_keeps_its_new_ones(void)
+{
+	blx_node *node;
+
+	bootstrap_one();
+	node = start_with_socket();
+	check_daemon(do_nothing);
+	blx_node_free(node);
+}
+
+static void fail_to_open_client(void)
+{
+	blx_client *client;
+	char address[160] = "unix:";
+
+	CHECK(getcwd(address + strlen(address), 128) != NULL);
+	snprintf(address + strlen(address), 16, "/absent");
+	CHECK(blx_client_open(address, NULL, &client, &last_error) != 0);
+}
+
+static void a_program_daemonizes_after_its_client_has_failed(void)
+{
+	check_daemon(fail_to_open_client);
+}
+
+static void create_member(void)
+{
+	blx_node_opts opts = small_opts("d");
+	static blx_node *node;
+
+	OK(blx_node_create(&opts, &node, &last_error));
+}
+
+/* The member is lost, but the program's own files are not. */
+static void a_fork_closes_no_file_at_the_former_number_of_a_member(void)
+{
+	bootstrap_one();
+	check_daemon(create_member);
+}
+
 const struct host_case fork_cases[] = {
 	{"fork-crash", a_member_restarts_beside_the_child_of_its_crashed_host},
 	{"fork-connections", a_child_has_no_connection_of_members_or_clients},
 	{"fork-daemon", a_daemonized_child_creates_the_member_again},
+	{"fork-close-all", a_child_that_closes_all_descriptors_keeps_its_new_ones},
+	{"fork-close-all-freed", a_program_daemonizes_after_its_client_has_failed},
+	{"fork-close-all-created", a_fork_closes_no_file_at_the_former_number_of_a_member},
 	{NULL, NULL},
 };

@@ -12,12 +12,16 @@ foreach name : ['closed-stdio', 'fork-exit', 'fork-stay', 'uv-pool', 'few-descri
     'sqlite-failing-extension', 'settings', 'drop-root', 'drop-root-idle', 'drop-root-early',
     'drop-root-chown', 'drop-root-log', 'blocked-loop', 'blocked-threadless', 'lease-races',
     'chroot-before', 'chroot-after', 'chroot-denied', 'drop-root-again', 'drop-root-no-chown',
-    'closed-parent', 'fork-crash', 'fork-connections', 'fork-daemon']
+    'closed-parent', 'fork-crash', 'fork-connections', 'fork-daemon', 'fork-close-all',
+    'fork-close-all-freed', 'fork-close-all-created',  'drop-root-no-wait', 'drop-root-socket', 'foreign-links', 'umask', 'quiet-first-start']
   test('embedding-' + name, embedding_exe, args: [name], suite: 'embedding', timeout: 120)
 endforeach
-# The sanitizers make system calls of their own, and their threads prevent a new user namespace.
+# The sanitizers make system calls of their own, and their threads prevent a new user namespace
+# and keep capabilities.
 if get_option('b_sanitize') == 'none'
-  test('embedding-shared-uid', embedding_exe, args: ['shared-uid'], suite: 'embedding', timeout: 120)
+  foreach name : ['shared-uid', 'drop-root-keepcaps', 'drop-root-capset']
+    test('embedding-' + name, embedding_exe, args: [name], suite: 'embedding', timeout: 120)
+  endforeach
   test('embedding-filter', find_program('filter.py'),
     args: [files('../../docs/embed/confinement.md'), embedding_exe], suite: 'embedding', timeout: 120)
 endif

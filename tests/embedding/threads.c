@@ -2,6 +2,9 @@
 /* Hosts whose threads have small stacks, or another locale. */
 #include "host.h"
 
+#include "support/port.h"
+
+#include <poll.h>
 #include <locale.h>
 #include <pthread.h>
 #include <spawn.h>
@@ -141,10 +144,35 @@ static void the_dotless_i_lifts_no_limit_of_sql(void)
 	CHECK(query(blx_node_client(start("d")), sql) == BLX_ETOOBIG);
 }
 
+/* The member listens for 2.5 s before it bootstraps. */
+static void a_first_start_without_threads_lets_the_loop_sleep(void)
+{
+	blx_node_opts opts = small_opts("d");
+	char address[32];
+	unsigned turns = 0;
+	blx_node *node;
+
+	snprintf(address, sizeof address, "127.0.0.1:%u", free_port());
+	opts.name = "n1";
+	opts.address = address;
+	opts.flags = BLX_NODE_BOOTSTRAP | BLX_NODE_NO_WAIT | BLX_NODE_NO_THREADS;
+	node = start_with(&opts);
+	for (; blx_node_client(node) == NULL; turns++) {
+		struct pollfd ready = {.fd = blx_node_fd(node), .events = POLLIN};
+
+		CHECK(poll(&ready, 1, blx_node_timeout_ms(node)) >= 0);
+		OK(blx_node_process(node));
+		OK(blx_node_failure(node, &last_error));
+	}
+	CHECK(turns < 100);
+	blx_node_free(node);
+}
+
 const struct host_case thread_cases[] = {
 	{"small-stacks", deep_json_overflows_no_small_stack},
 	{"decimal-comma", a_decimal_comma_changes_no_view},
 	{"wide-point", a_decimal_point_of_two_bytes_changes_no_view},
 	{"dotless-i", the_dotless_i_lifts_no_limit_of_sql},
+	{"quiet-first-start", a_first_start_without_threads_lets_the_loop_sleep},
 	{NULL, NULL},
 };
