@@ -57,6 +57,10 @@ void check_filled(const char *dir);
 /* Takes three members at this host, and their clients, from the bootstrap to the end. */
 void live_whole_life(const char *host);
 
+/* Like a unit with SystemCallFilter=, MemoryDenyWriteExecute= and RestrictAddressFamilies=.
+ * filter.py passes the numbers of the documented calls. */
+void allow_only(char *numbers);
+
 /* Returns the code of the statement. */
 int query(blx_client *client, const char *sql);
 

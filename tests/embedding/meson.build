@@ -2,7 +2,7 @@
 # The library in host programs with habits: docs/embed/library.md.
 embedding_exe = executable('test-embedding',
   files('confined.c', 'forks.c', 'host.c', 'leases.c', 'libraries.c', 'life.c', 'process.c',
-    'settings.c', 'threads.c', '../support/port.c'),
+    'seccomp.c', 'settings.c', 'threads.c', '../support/port.c'),
   include_directories: inc_tests,
   dependencies: [dep_blixard_ops, dep_jansson, dep_openssl, dep_raft, dep_sqlite, dep_uv, dep_threads])
 foreach name : ['closed-stdio', 'fork-exit', 'fork-stay', 'uv-pool', 'few-descriptors', 'no-random',

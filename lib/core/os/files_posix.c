@@ -8,13 +8,13 @@
 #include "core/os/data_path.h"
 #include "core/os/fd.h"
 #include "core/os/fiber.h"
+#include "core/os/files_fail.h"
 #include "core/os/umask.h"
 #include "core/os/unlink.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,48 +46,6 @@ struct posix_file {
 static int fd_of(const struct blx__file *file)
 {
 	return ((const struct posix_file *)file)->fd;
-}
-
-/* Finds the owner if the path is, or lies below, another user's file in a directory of this user.
- */
-static bool find_other_owner(const char *path, uid_t *ret_uid)
-{
-	char part[PATH_MAX];
-	struct stat info;
-	struct stat parent;
-	char *slash;
-
-	(void)snprintf(part, sizeof part, "%s", path);
-	while ((slash = strrchr(part, '/')) != NULL && lstat(part, &info) != 0) {
-		*slash = '\0';
-	}
-	if (slash == NULL || info.st_uid == geteuid()) {
-		return false;
-	}
-	*slash = '\0';
-	*ret_uid = info.st_uid;
-	return stat(part, &parent) == 0 && parent.st_uid == geteuid();
-}
-
-static int fail(blx_error *error, const char *what, const char *path, int errnum)
-{
-	int code = errnum == EMFILE || errnum == ENFILE ? BLX_EBUSY : blx__code_of_errno(errnum);
-	uid_t uid;
-
-	if (errnum == BLX__ERRNO_FOREIGN_LINK) {
-		return blx__error_set(error, BLX_EPERM,
-			"%s %s: root does not follow a user's link to a directory of another "
-			"owner; "
-			"remove the link, or give it to root with \"chown -h\"",
-			what, path);
-	}
-	if (errnum == EACCES && find_other_owner(path, &uid)) {
-		return blx__error_set(error, code,
-			"%s %s: %s; it belongs to uid %u: give all such files back to uid %u with "
-			"\"chown -R\"",
-			what, path, strerror(errnum), (unsigned)uid, (unsigned)geteuid());
-	}
-	return blx__error_set(error, code, "%s %s: %s", what, path, strerror(errnum));
 }
 
 /* ---- one file ------------------------------------------------------------------ */
@@ -222,7 +180,7 @@ static int posix_open(const struct blx__files *files, const char *path, unsigned
 
 		blx__free(file->file.path);
 		blx__free(file);
-		return fail(error, "open", path, errnum);
+		return blx__files_fail(error, "open", path, errnum);
 	}
 	if ((flags & BLX__OPEN_SECRET) != 0 && is_open_to_all(file->fd)) {
 		posix_close_file(&file->file);
@@ -248,7 +206,7 @@ static int posix_write(
 			continue;
 		}
 		if (n <= 0) {
-			return fail(error, "write", file->path, n < 0 ? errno : EIO);
+			return blx__files_fail(error, "write", file->path, n < 0 ? errno : EIO);
 		}
 		bytes += n;
 		len -= (size_t)n;
@@ -271,7 +229,7 @@ static int posix_read(struct blx__file *file, void *data, size_t len, uint64_t o
 			continue;
 		}
 		if (n < 0) {
-			return fail(error, "read", file->path, errno);
+			return blx__files_fail(error, "read", file->path, errno);
 		}
 		if (n == 0) {
 			break;
@@ -289,7 +247,7 @@ static int posix_sync(struct blx__file *file, blx_error *error)
 	do {
 		rv = fdatasync(fd_of(file));
 	} while (rv != 0 && errno == EINTR);
-	return rv == 0 ? 0 : fail(error, "sync", file->path, errno);
+	return rv == 0 ? 0 : blx__files_fail(error, "sync", file->path, errno);
 }
 
 static int write_zeros(struct blx__file *file, uint64_t from, uint64_t to, blx_error *error)
@@ -320,10 +278,10 @@ static int allocate_range(struct blx__file *file, uint64_t from, uint64_t to, bl
 			continue;
 		}
 		if (errno != EOPNOTSUPP && errno != ENOSYS) {
-			return fail(error, "allocate", file->path, errno);
+			return blx__files_fail(error, "allocate", file->path, errno);
 		}
 		if (fstat(fd_of(file), &info) != 0) {
-			return fail(error, "allocate", file->path, errno);
+			return blx__files_fail(error, "allocate", file->path, errno);
 		}
 		return write_zeros(file, (uint64_t)info.st_size, to, error);
 	}
@@ -353,7 +311,7 @@ static int posix_truncate(struct blx__file *file, uint64_t size, blx_error *erro
 	do {
 		rv = ftruncate(fd_of(file), (off_t)size);
 	} while (rv != 0 && errno == EINTR);
-	return rv == 0 ? 0 : fail(error, "truncate", file->path, errno);
+	return rv == 0 ? 0 : blx__files_fail(error, "truncate", file->path, errno);
 }
 
 static int posix_size(struct blx__file *file, uint64_t *ret_size, blx_error *error)
@@ -361,7 +319,7 @@ static int posix_size(struct blx__file *file, uint64_t *ret_size, blx_error *err
 	struct stat info;
 
 	if (fstat(fd_of(file), &info) != 0) {
-		return fail(error, "look at", file->path, errno);
+		return blx__files_fail(error, "look at", file->path, errno);
 	}
 	*ret_size = (uint64_t)info.st_size;
 	return 0;
@@ -396,7 +354,7 @@ static int posix_lock(struct blx__file *file, blx_error *error)
 	struct flock lock = {.l_type = is_shared ? F_RDLCK : F_WRLCK, .l_whence = SEEK_SET};
 
 	if (!reopen_if_shared((struct posix_file *)file)) {
-		return fail(error, "lock", file->path, errno);
+		return blx__files_fail(error, "lock", file->path, errno);
 	}
 	if (fcntl(fd_of(file), F_OFD_SETLK, &lock) == 0) {
 		((struct posix_file *)file)->is_locked = true;
@@ -406,7 +364,7 @@ static int posix_lock(struct blx__file *file, blx_error *error)
 		return blx__error_set(
 			error, BLX_EINUSE, "lock %s: another process has it", file->path);
 	}
-	return fail(error, "lock", file->path, errno);
+	return blx__files_fail(error, "lock", file->path, errno);
 }
 
 /* ---- names --------------------------------------------------------------------- */
@@ -420,12 +378,14 @@ static int posix_rename(
 			  blx__data_path_resolve(files->data_dir, to, false, &new) &&
 			  renameat(old.at.fd, old.at.path, new.at.fd, new.at.path) == 0;
 
-	return is_renamed ? 0 : fail(error, "rename", from, errno);
+	return is_renamed ? 0 : blx__files_fail(error, "rename", from, errno);
 }
 
 static int posix_remove(const struct blx__files *files, const char *path, blx_error *error)
 {
-	return blx__unlink_gradually(files, path) == 0 ? 0 : fail(error, "remove", path, errno);
+	return blx__unlink_gradually(files, path) == 0
+		       ? 0
+		       : blx__files_fail(error, "remove", path, errno);
 }
 
 static bool make_dir_at(struct blx__at at)
@@ -453,9 +413,11 @@ static int posix_make_dir(const struct blx__files *files, const char *path, blx_
 		return 0;
 	}
 	if (errno == EEXIST && fstatat(at.fd, at.path, &info, 0) == 0) {
-		return S_ISDIR(info.st_mode) ? 0 : fail(error, "make directory", path, ENOTDIR);
+		return S_ISDIR(info.st_mode)
+			       ? 0
+			       : blx__files_fail(error, "make directory", path, ENOTDIR);
 	}
-	return fail(error, "make directory", path, errno);
+	return blx__files_fail(error, "make directory", path, errno);
 }
 
 static int posix_sync_dir(const struct blx__files *files, const char *path, blx_error *error)
@@ -468,10 +430,10 @@ static int posix_sync_dir(const struct blx__files *files, const char *path, blx_
 	int rv = 0;
 
 	if (fd < 0) {
-		return fail(error, "open", path, errno);
+		return blx__files_fail(error, "open", path, errno);
 	}
 	if (fsync(fd) != 0) {
-		rv = fail(error, "sync", path, errno);
+		rv = blx__files_fail(error, "sync", path, errno);
 	}
 	(void)close(fd);
 	return rv;
@@ -515,7 +477,7 @@ static int names_read(struct names *names, struct blx__at at, const char *path, 
 	int rv = 0;
 
 	if (dir == NULL) {
-		return fail(error, "list", path, errno);
+		return blx__files_fail(error, "list", path, errno);
 	}
 	errno = 0;
 	while (rv == 0 && (entry = readdir(dir)) != NULL) {
@@ -527,7 +489,7 @@ static int names_read(struct names *names, struct blx__at at, const char *path, 
 	if (rv != 0) {
 		(void)blx__error_set(error, rv, "list %s: out of memory", path);
 	} else if (errno != 0) {
-		rv = fail(error, "list", path, errno);
+		rv = blx__files_fail(error, "list", path, errno);
 	}
 	(void)closedir(dir);
 	return rv;
@@ -545,7 +507,7 @@ static int posix_list(const struct blx__files *files, const char *path,
 	BLX__CLEANUP_DATA_PATH struct blx__data_path found;
 	int rv = blx__data_path_resolve(files->data_dir, path, true, &found)
 			 ? names_read(&names, found.at, path, error)
-			 : fail(error, "list", path, errno);
+			 : blx__files_fail(error, "list", path, errno);
 	size_t i;
 
 	if (rv == 0 && names.count > 0) {
@@ -564,7 +526,7 @@ static int posix_free_space(
 	struct statvfs info;
 
 	if (blx__data_dir_statvfs(files->data_dir, path, &info) != 0) {
-		return fail(error, "look at the free space of", path, errno);
+		return blx__files_fail(error, "look at the free space of", path, errno);
 	}
 	*ret_bytes = info.f_blocks == 0 ? FREE_UNLIMITED : (uint64_t)info.f_bavail * info.f_frsize;
 	return 0;

@@ -2,7 +2,7 @@
 lib_os = static_library('blx-os',
   files(
     'absolute_path.c', 'address.c', 'as_user.c', 'cancel.c', 'data_dir.c', 'data_path.c', 'dir_owner.c',
-    'fd.c', 'fiber.c', 'files_posix.c',
+    'fd.c', 'fiber.c', 'files_fail.c', 'files_posix.c',
     'boot_id.c', 'link.c', 'memory_limit.c', 'private_file.c', 'process.c', 'resident.c', 'shell.c', 'small_file.c',
     'spare_fds.c', 'stack.c', 'stalls.c', 'suspension.c',
     'tcp_far.c', 'tcp_stats.c', 'text_file.c', 'thread.c', 'tls/crypto.c',
