@@ -476,8 +476,8 @@ typedef struct blx_leave_opts {
  */
 BLX_API int blx_node_leave(blx_node *node, const blx_leave_opts *opts, blx_error *error);
 
-/* Frees a member, and stops it first if it still runs. NULL is allowed. Must not be called
- * from a callback: the call then does nothing but log an error. */
+/* Frees a member, and stops it first if it still runs. NULL is allowed. In this member's callbacks
+ * and functions of blx_async() it only logs an error. In those of another handle it frees. */
 BLX_API void blx_node_free(blx_node *node);
 
 /* Returns the client handle of this member; borrowed from the node. NULL if node is NULL, or has
