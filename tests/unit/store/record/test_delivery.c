@@ -51,7 +51,6 @@ Test(delivery, names_that_could_leave_their_file_or_line_are_refused)
 Test(delivery, an_invalid_group_of_a_record_is_its_problem)
 {
 	static struct blx__service service = {.groups = {"web", "x%2Fy"}, .groups_count = 2};
-	struct blx__delivery delivery;
 	struct blx__buf buf = {0};
 
 	blx__delivery_encode(&buf, &service, NULL);
