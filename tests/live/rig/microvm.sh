@@ -25,9 +25,9 @@ microvm_host() {
 		systemd-tmpfiles --create --prefix=/run/log"
 }
 
-# microvm_kvm I: gives the host a /dev/kvm for mock runners, with the numbers of /dev/null.
+# microvm_kvm I: gives the host a /dev/kvm for mock runners. Nothing opens it, so it needs no driver.
 microvm_kvm() {
-	host_in "$1" sh -ec '[ -e /dev/kvm ] || mknod -m 660 /dev/kvm c 1 3; chgrp kvm /dev/kvm'
+	host_in "$1" sh -ec '[ -e /dev/kvm ] || mknod -m 660 /dev/kvm c 10 232; chgrp kvm /dev/kvm'
 }
 
 # microvm_image PATH: an empty disk for 13 minutes of stamps, which the user microvm may write.
