@@ -88,9 +88,9 @@ enum blx_apply_flags {
 	 * up to a minute and twice the longest stop timeout. */
 	BLX_APPLY_STOP = 2,
 	/* Run each job without a calendar again whose present definition has failed or has no run,
-	 * unless the job is suspended. The first run that changes a recovered cluster needs this
-	 * flag or the next to give such a job a new definition, which the former cluster may have
-	 * run: otherwise it names the jobs, and fails with BLX_ECONFLICT. */
+	 * unless the job is suspended. After a recovery, the first run that gives such a job a new
+	 * definition needs this flag or the next, because the former cluster may have run that
+	 * definition. Otherwise it names the jobs, and fails with BLX_ECONFLICT. */
 	BLX_APPLY_RETRY = 4,
 	/* Count the new definition of each job without a calendar as run with success. */
 	BLX_APPLY_JOBS_DONE = 8

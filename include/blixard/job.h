@@ -18,8 +18,8 @@
  *	retries    further attempts of a run that fails or is lost; 0, at most 100. The first waits
  *	           1 s, and each next one twice as long, up to 2 min. Needs cluster version 6
  *	suspended  boolean: only blx_job_run() starts a run. Without it, a job stays as it is
- *	run        boolean, not stored: with false the definition gets no run, and loses a queued
- *one past       not stored: successes that a rollback returns (docs/design/releases.md)
+ *	run        boolean, not stored: false gives the definition no run, and drops a queued one
+ *	past       not stored: successes that a rollback returns (docs/design/releases.md)
  *
  * Each of these may also be a string as people type it (parse.h), such as "1h". A job without a
  * calendar runs when it is defined, and whenever a field of its service changes, unless it takes
