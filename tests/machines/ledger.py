@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Judges what the guest of microvm_init.c has written to its storage, and thereby what it had in its memory."""
 import dataclasses
+import re
 
 from machine import check
 
@@ -27,6 +28,7 @@ def judge(text):
     """Returns the boots of a ledger without its empty bytes. Each needs all its steps, with the right digests."""
     boots = []
     for entry in text.splitlines():
+        check(re.fullmatch(r"[0-9a-f]+ (end|\d+ [0-9a-f]+)", entry), f'the ledger has the damaged entry "{entry}"')
         name, *rest = entry.split()
         if not boots or name != boots[-1].name:
             check(all(name != boot.name for boot in boots), f'two guests have written to one ledger, at "{entry}"')
