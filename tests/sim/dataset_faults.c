@@ -183,7 +183,9 @@ static void mend(struct sim_datasets *all)
 {
 	sim_tell(all->cluster->world, NULL, "all storage works again");
 	for (unsigned host = 0; host < SIM_HOSTS_MAX; host++) {
-		all->cluster->data_dirs.hosts[host] = (struct fake_data_host){.hangs = false};
+		struct fake_data_host *storage = &all->cluster->data_dirs.hosts[host];
+
+		storage->hangs = storage->is_read_only = false;
 		for (unsigned i = 0; i < SIM_DATASETS; i++) {
 			all->list[i].hosts[host].is_unmounted = false;
 			sim_dataset_uncover(&all->list[i]);
