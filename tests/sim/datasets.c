@@ -150,6 +150,20 @@ static void see_new_id(struct sim_dataset *set, int64_t id)
 	}
 }
 
+/* Returns whether the lost cluster has left a mark that needs an acceptance at the next start: its
+ * stamp on shared data, or the flag of a move. */
+static bool has_former_mark(struct sim_dataset *set, unsigned host)
+{
+	const struct blx__stamp_file *file;
+
+	if (set->all->cluster->restored_ns == 0) {
+		return false;
+	}
+	file = &sim_dataset_find(set, host)->facts.file;
+	return (set->kind == BLX__DATA_SHARED && file->id != 0) ||
+	       file->state == BLX__STAMP_PARTIAL || file->state == BLX__STAMP_SENT;
+}
+
 /* Only a service that runs tells the cluster for sure where its data is. */
 static void see_declaration(struct sim_dataset *set)
 {
@@ -159,11 +173,7 @@ static void see_declaration(struct sim_dataset *set)
 	set->is_first = owner == NULL || before->seen != BLX_SERVICE_RUNNING ||
 			owner->number != set->writer;
 	set->is_blind = set->is_first && before->unit[0] != '\0';
-	/* Shared data with the stamp of the lost cluster needs an acceptance at its next start. */
-	set->may_need_operator =
-		set->is_first ||
-		(set->all->cluster->restored_ns != 0 && set->kind == BLX__DATA_SHARED &&
-			sim_dataset_find(set, owner->number)->facts.file.id != 0);
+	set->may_need_operator = set->is_first || has_former_mark(set, owner->number);
 	set->was_declared = true;
 	set->declared_ns = set->all->cluster->world->now_ns;
 	set->is_undeclared = false;
