@@ -21,20 +21,36 @@ static bool has_known_stamp(struct sim_dataset *set)
 	       dir->facts.file.state == BLX__STAMP_CURRENT;
 }
 
+static uint64_t inode_of(const struct blx__data_stamp *stamp)
+{
+	size_t skip = blx__data_stamp_is_blank(stamp) ? strlen(BLX_DATA_STAMP_EMPTY) : 0;
+
+	return strtoull(stamp->identity + skip, NULL, 16);
+}
+
+/* Returns whether the record's stamp names another directory of the host that has the data. That
+ * host cannot tell its directory from a copy, so it asks for an acceptance. */
+static bool has_replaced_directory(struct sim_dataset *set)
+{
+	const struct blx__data_stamp *stamp = &set->record.data_stamp;
+
+	return set->kind == BLX__DATA_LOCAL && has_known_stamp(set) && inode_of(stamp) != 0 &&
+	       strcmp(stamp->node, set->all->cluster->members[set->writer].name) == 0 &&
+	       sim_dataset_find(set, set->writer)->facts.inode != inode_of(stamp);
+}
+
 /* Returns the shared directory that has the record's stamp, or a later one. NULL: no host has it.
  */
 static const struct fake_dir *find_backed_up(struct sim_dataset *set)
 {
 	const struct blx__data_stamp *stamp = &set->record.data_stamp;
 	bool is_blank = blx__data_stamp_is_blank(stamp);
-	uint64_t inode =
-		strtoull(stamp->identity + (is_blank ? strlen(BLX_DATA_STAMP_EMPTY) : 0), NULL, 16);
 
 	for (unsigned i = 0; stamp->id != 0 && i < set->all->cluster->count; i++) {
 		const struct fake_dir *dir = sim_dataset_find(set, i);
 		const struct blx__stamp_file *file = &dir->facts.file;
 
-		if (dir->facts.inode == inode &&
+		if (dir->facts.inode == inode_of(stamp) &&
 			(file->state == BLX__STAMP_ABSENT
 					? is_blank
 					: file->id == stamp->id && file->serial >= stamp->serial)) {
@@ -79,7 +95,8 @@ void sim_datasets_restored(struct sim_datasets *all, unsigned awaited)
 		set->is_undeclared = set->was_declared && set->record.unit[0] != '\0' &&
 				     !sim_dataset_is_declared(set);
 		set->is_first |= sim_dataset_is_declared(set) && stamp->id == 0;
-		set->may_need_operator |= !has_known_stamp(set) || find_witnesses(set) != 0;
+		set->may_need_operator |= !has_known_stamp(set) || has_replaced_directory(set) ||
+					  find_witnesses(set) != 0;
 		set->witnesses = find_witnesses(set);
 		set->is_traced = (set->witnesses & awaited) != 0;
 		set->backed_up = set->kind == BLX__DATA_SHARED && !set->is_traced
