@@ -303,7 +303,8 @@ unsigned sim_fitting_hosts(const struct sim_availability *judge, unsigned unit);
 enum sim_cause sim_cause_of_claim(
 	const struct sim_availability *judge, const struct sim_claim *claim);
 
-/* A command check does not know whose socket it reaches, so it only fails. */
+/* A command check does not know whose socket it reaches, so it only fails. Without a check or a
+ * declared port, no host knows which port the program wants. */
 enum sim_cause sim_cause_as_seen(const struct blx__service *service, enum sim_cause cause);
 
 /* Returns whether the service leaves a dead link. That migration has a documented time. */

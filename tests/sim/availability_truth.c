@@ -41,7 +41,8 @@ static uint64_t report_ns(
 /* Without a check, a service is ready while its unit is active. */
 static bool is_invisible(const struct sim_claim *claim, enum sim_cause cause)
 {
-	return cause == SIM_CAUSE_HANG && !blx__check_has_probe(&claim->service->check) &&
+	return sim_cause_as_seen(claim->service, cause) == SIM_CAUSE_HANG &&
+	       !blx__check_has_probe(&claim->service->check) &&
 	       claim->host->manager.list[claim->unit].has_process;
 }
 

@@ -84,7 +84,10 @@ unsigned sim_fitting_hosts(const struct sim_availability *judge, unsigned unit)
 
 enum sim_cause sim_cause_as_seen(const struct blx__service *service, enum sim_cause cause)
 {
-	return cause == SIM_CAUSE_PORT && service->check.command_count > 0 ? SIM_CAUSE_HANG : cause;
+	bool hides_port = service->check.command_count > 0 ||
+			  (service->ports_count == 0 && !blx__check_has_probe(&service->check));
+
+	return cause == SIM_CAUSE_PORT && hides_port ? SIM_CAUSE_HANG : cause;
 }
 
 /* A service may wait for a host that no longer owns it. A new member may have taken its name, and

@@ -93,7 +93,8 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 	[SIM_EXCUSE_STAY] = {"stay", R, "operate/failover.md#when-a-host-is-silent", SETUP, 0,
 		"a service with \"stay\" waits for its silent host"},
 	[SIM_EXCUSE_NO_CHECK] = {"no-check", T | R, RULES, SETUP, 0,
-		"the process hangs, and the service has no check or may not move"},
+		"the process hangs, or lacks a port that is not declared, and the service has no "
+		"check or may not move"},
 	[SIM_EXCUSE_ROLLOUT] = {"rollout", R | H, "operate/deployments.md#rollouts", FAULT, 360,
 		"a rollout is in progress. deployer.c judges its minimum and its end"},
 	[SIM_EXCUSE_SURPLUS] = {"surplus", H, "operate/deployments.md#copies", FAULT, 180,
