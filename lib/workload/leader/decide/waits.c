@@ -107,6 +107,10 @@ static struct blx__leader_wait *find_or_begin(
 {
 	struct blx__leader_wait *wait = blx__waits_find(waits, kind, name);
 
+	/* A new leader may inherit the wait of a revision that its replica has yet to get. */
+	if (wait != NULL && wait->cause > cause && blx__wait_kind_has_revision(kind)) {
+		return NULL;
+	}
 	return wait != NULL && wait->cause == cause ? wait
 						    : blx__waits_begin(waits, kind, name, cause, 0);
 }

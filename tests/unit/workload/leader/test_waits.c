@@ -34,6 +34,13 @@ Test(waits, another_cause_or_an_end_begins_it_again, .fini = end)
 	cr_assert_eq(blx__waits_elapsed(&waits, BLX__WAIT_COPY, "a", 2), 0);
 }
 
+Test(waits, a_replica_that_lags_neither_ends_nor_restarts_the_wait_of_a_later_revision, .fini = end)
+{
+	cr_assert_not_null(blx__waits_begin(&waits, BLX__WAIT_COPY, "a", 9, 50));
+	cr_assert_not(blx__waits_is_over(&waits, BLX__WAIT_COPY, "a", 8, 1));
+	cr_assert_eq(blx__waits_elapsed(&waits, BLX__WAIT_COPY, "a", 9), 50);
+}
+
 Test(waits, only_progress_beyond_the_best_so_far_begins_it_again, .fini = end)
 {
 	blx__waits_note_progress(&waits, BLX__WAIT_ROLLOUT, "a", 1, 2);
