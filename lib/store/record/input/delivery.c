@@ -127,9 +127,11 @@ void blx__delivery_encode_head(
 	struct blx__buf *buf, const struct blx__service *service, const char *problem)
 {
 	const char *reload = blx__service_reload(service);
-	struct blx__privileges privileges;
+	struct blx__privileges privileges = {.groups_count = 0};
 
-	blx__privileges_valid_of(service, &privileges);
+	if (problem[0] == '\0') { /* otherwise nothing starts, and they may be the problem */
+		blx__privileges_of(service, &privileges);
+	}
 	encode_string(buf, problem);
 	blx__put_u8(
 		buf, (uint8_t)((blx__service_is_restart_pending(service) ? IS_RESTART_PENDING : 0) |

@@ -32,6 +32,15 @@ const struct blx__text_rule blx__rule_state_directory = {state_directory_ok,
 const struct blx__text_rule blx__rule_unix_group = {
 	unix_group_ok, "the name of a group, such as ssl-cert, and not its number"};
 
+void blx__privileges_of(const struct blx__service *service, struct blx__privileges *ret_privileges)
+{
+	*ret_privileges = (struct blx__privileges){.groups_count = service->groups_count,
+		.privileged_ports = service->privileged_ports != 0};
+	memcpy(ret_privileges->state_directory, service->state_directory,
+		sizeof service->state_directory);
+	memcpy(ret_privileges->groups, service->groups, sizeof service->groups);
+}
+
 void blx__privileges_valid_of(
 	const struct blx__service *service, struct blx__privileges *ret_privileges)
 {

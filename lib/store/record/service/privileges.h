@@ -33,8 +33,10 @@ struct blx__privileges {
 #define BLX__HAS_PRIVILEGES(of)                                                                    \
 	((of)->state_directory[0] != '\0' || (of)->groups_count > 0 || (of)->privileged_ports)
 
-/* Leaves out each name that is not valid, as a record may have. Unused bytes are zero, so equal
- * results are equal as memory. */
+void blx__privileges_of(const struct blx__service *service, struct blx__privileges *ret_privileges);
+
+/* Like that, but leaves out each name that is not valid, as a record may have. Unused bytes are
+ * zero, so equal results are equal as memory. */
 void blx__privileges_valid_of(
 	const struct blx__service *service, struct blx__privileges *ret_privileges);
 
