@@ -120,7 +120,7 @@ static int answer(const struct host *host, struct unit *unit, struct blx__vmm_ca
 		call->result.hash[1] = unit->fault == CLUSTER_HAS_NEW_RUNNER ? '2' : '1';
 		call->result.interfaces = unit->fault == CLUSTER_HAS_FIXED_MAC;
 		call->result.engine = engine_of(host, unit);
-		(void)strcpy(call->result.cold,
+		(void)snprintf(call->result.cold, sizeof call->result.cold, "%s",
 			unit->fault == CLUSTER_MOVES_COLD ? "it has shares" : "");
 		return 0;
 	case BLX__VMM_PREPARE:

@@ -40,7 +40,8 @@ class Site(microvm.Site):
             self.set_kvm(host, True)
             node = self.node(host)
             version = host.run("qemu-system-x86_64 --version").split()[3]
-            check(node["hypervisors"] == [f"qemu {version}"] and "family" in node["processor"], f"{host} reports {node}")
+            check(node["hypervisors"] == [f"qemu {version}"] and "family" in node["processor"],
+                  f"{host} reports {node}")
 
     def no_kvm(self):
         """The runners of microvm.nix need KVM."""
