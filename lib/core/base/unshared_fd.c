@@ -14,13 +14,17 @@
 #define FDS_MAX   (1 << 20)
 #define WORD_BITS 64
 
+/* A host that has closed all descriptors gets the lowest numbers again, so only these need an id.
+ * A program that locks its memory, as the guard does, pays for each. */
+#define IDS_MAX 16384
+
 /* A fork holds the mutex. Its other holders take no further lock and allocate nothing, so the order
  * of the host's own fork handlers cannot cause a deadlock. */
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static uint64_t words[FDS_MAX / WORD_BITS]; /* under mutex: a bit for each descriptor */
 static int words_used;                      /* under mutex: the later words are 0 */
 static unsigned forks;                      /* under mutex */
-static uint32_t file_ids[FDS_MAX];          /* under mutex: of each descriptor in words */
+static uint32_t file_ids[IDS_MAX];          /* under mutex: of each descriptor in words */
 
 /* The host may have closed a descriptor of the set, and have a file of its own at that number. */
 static uint32_t file_id_of(int fd)
@@ -53,7 +57,7 @@ static void on_fork_child(void)
 		for (; words[i] != 0; words[i] &= words[i] - 1) {
 			int fd = i * WORD_BITS + __builtin_ctzll(words[i]);
 
-			if (file_id_of(fd) == file_ids[fd]) {
+			if (fd >= IDS_MAX || file_id_of(fd) == file_ids[fd]) {
 				(void)close(fd);
 			}
 		}
@@ -88,8 +92,10 @@ static int add_and_unlock(int fd, uint32_t file_id)
 {
 	if (fd >= 0 && fd < FDS_MAX) {
 		words[fd / WORD_BITS] |= bit_of(fd);
-		file_ids[fd] = file_id;
 		words_used = fd / WORD_BITS < words_used ? words_used : fd / WORD_BITS + 1;
+	}
+	if (fd >= 0 && fd < IDS_MAX) {
+		file_ids[fd] = file_id;
 	}
 	unlock();
 	return fd;
