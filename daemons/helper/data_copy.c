@@ -59,10 +59,7 @@ void data_copy_finish(struct data_copy *copy)
 
 int data_copy_flag(struct data *data, enum blx__stamp_state state, int64_t serial)
 {
-	struct blx__stamp_file file = {
-		.state = (int)state, .id = data->claim.stamp.id, .serial = serial};
+	struct blx__stamp_file file = blx__data_flag(&data->claim, &data->dir, state, serial);
 
-	(void)snprintf(file.service, sizeof file.service, "%s", data->claim.service);
-	(void)snprintf(file.node, sizeof file.node, "%s", data->claim.node);
 	return data_write_stamp(data, &file);
 }

@@ -57,12 +57,26 @@ static int open_checked(struct data *data)
 	return 0;
 }
 
+/* A stamp of release 0.4 lacks the identity that the last pass needs, and the stop may not write
+ * another stamp. The directory has passed the check. */
+static int bind_stamp(struct data *data)
+{
+	struct blx__stamp_file file = data->dir.file;
+
+	if (file.state != BLX__STAMP_CURRENT || file.identity[0] != '\0') {
+		return 0;
+	}
+	blx__stamp_file_bind(&file, &data->dir);
+	return data_write_stamp(data, &file);
+}
+
 /* The lock is not kept, because the stop of the service needs it. */
 static int open_source(struct data *data)
 {
 	int rv = data_lock(data);
 
 	rv = rv != 0 ? rv : open_checked(data);
+	rv = rv != 0 ? rv : bind_stamp(data);
 	data_unlock(data);
 	return rv;
 }

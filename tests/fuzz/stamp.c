@@ -17,7 +17,8 @@ static void check_written_again(const struct blx__stamp_file *file)
 		FUZZ_HOLDS(again.state == file->state && again.id == file->id &&
 			   again.serial == file->serial && strcmp(again.node, file->node) == 0 &&
 			   strcmp(again.service, file->service) == 0 &&
-			   strcmp(again.cluster, file->cluster) == 0);
+			   strcmp(again.cluster, file->cluster) == 0 &&
+			   strcmp(again.identity, file->identity) == 0);
 	}
 }
 

@@ -76,7 +76,8 @@ class Data(unittest.TestCase):
         first = self.stamp()
         self.assertEqual(self.stamp("close")["serial"], 2)
         self.assertEqual(json.loads(self.file.read_text()), {
-            "id": first["id"], "serial": 2, "service": "db", "node": "n1", "state": "current"})
+            "id": first["id"], "serial": 2, "service": "db", "node": "n1", "state": "current",
+            "identity": first["identity"]})
         self.assertEqual(sorted(os.listdir(self.dir)), [".blixard-data", "table"])
 
     def test_an_inspection_has_the_stamp_the_size_and_the_last_change(self):

@@ -16,7 +16,7 @@ import time
 import unittest
 
 HELPER = os.environ["BLIXARD_HELPER"]
-PASSES, SENT, PARTIAL = 0, 9, 10
+PASSES, NAMESAKE, SENT, PARTIAL = 0, 7, 9, 10
 MIB = 1 << 20
 ACL = "system.posix_acl_access"
 
@@ -370,6 +370,48 @@ class Stamps(Hosts):
         self.assertEqual([self.a.refusal(), self.b.refusal()], [SENT, SENT])
         for node, due in ("n1", [PASSES, SENT]), ("n2", [SENT, PASSES]):
             self.assertEqual([host.refusal(node=node, identity="moved") for host in (self.a, self.b)], due)
+
+    def swap(self, host):
+        """Puts a copy in place of the directory."""
+        subprocess.run(["cp", "-a", host.dir.rename(host.etc / "true"), host.dir], check=True)
+
+    def forget_identity(self, host):
+        """Makes the stamp one of release 0.4."""
+        file = host.dir / ".blixard-data"
+        stamp = json.loads(file.read_text())
+        stamp.pop("identity", None)
+        file.write_text(json.dumps(stamp))
+
+    def mark_as_moved(self):
+        self.a.claim["stamp"] = {**self.a.claim["stamp"], "identity": "moved"}
+
+    def test_a_swapped_directory_is_not_sent(self):
+        self.listen()
+        self.send()
+        self.swap(self.a)
+        self.mark_as_moved()
+        self.fails(self.a.ask("send", last=True), "is a copy")
+        self.assertEqual([self.a.refusal(), self.b.refusal()], [NAMESAKE, PARTIAL])
+
+    def test_a_swapped_directory_does_not_pass_after_a_copy(self):
+        self.copy()
+        for host, node in (self.a, "n1"), (self.b, "n2"):
+            self.swap(host)
+            self.assertEqual(host.refusal(node=node, identity="moved"), NAMESAKE)
+
+    def test_a_stamp_without_an_identity_gets_one_before_the_move(self):
+        self.forget_identity(self.a)
+        self.assertEqual([self.a.refusal(), self.a.refusal(identity="moved")], [PASSES, NAMESAKE])
+        self.listen()
+        self.send()
+        self.mark_as_moved()
+        self.finish()
+        self.is_copied()
+
+    def test_a_copy_that_was_received_without_an_identity_passes(self):
+        self.copy()
+        self.forget_identity(self.b)
+        self.assertEqual(self.b.refusal(node="n2", identity="moved"), PASSES)
 
     def test_a_start_during_the_last_pass_keeps_its_stamp(self):
         self.listen()

@@ -18,9 +18,8 @@ static struct fake_dir *dir_of(const struct host *host, const struct blx__data_c
 
 static void flag(struct fake_dir *dir, const struct blx__data_call *call, int state, int64_t serial)
 {
-	dir->facts.file = (struct blx__stamp_file){
-		.state = state, .id = call->claim.stamp.id, .serial = serial};
-	(void)snprintf(dir->facts.file.service, BLX_NAME_SIZE, "%s", call->claim.service);
+	dir->facts.file =
+		blx__data_flag(&call->claim, &dir->facts, (enum blx__stamp_state)state, serial);
 }
 
 static int check_source(

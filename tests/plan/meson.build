@@ -38,7 +38,7 @@ foreach name : [
     'drain-outcome', 'drain-taken-back', 'drain-target',
     'failover', 'fence-time', 'sharded-fence-time',
     'move-data', 'move-data-aborted', 'move-data-crashes', 'move-data-drain', 'move-data-leases',
-    'move-data-refused',
+    'move-data-refused', 'move-data-swapped',
     'stamp-local', 'stamp-shared', 'stamp-bound', 'stamp-faults', 'stamp-refused', 'stamp-running',
     'failover-by-hand', 'failover-shared', 'health', 'incomplete-constraint',
     'first-start', 'first-start-changed', 'unit-changed', 'unit-missing', 'long-name', 'migration',

@@ -58,9 +58,7 @@ static bool flag(const struct sim_data_order *order, enum blx__stamp_state state
 	sim_data_faults_aim(order->set->all, order->helper->member);
 	dir->facts.file = (struct blx__stamp_file){.state = BLX__STAMP_ABSENT};
 	if (state == BLX__STAMP_PARTIAL || !dir->facts.is_empty) {
-		dir->facts.file = (struct blx__stamp_file){
-			.state = (int)state, .id = order->call->claim.stamp.id, .serial = serial};
-		(void)snprintf(dir->facts.file.service, BLX_NAME_SIZE, "%s", order->set->name);
+		dir->facts.file = blx__data_flag(&order->call->claim, &dir->facts, state, serial);
 	}
 	return true;
 }

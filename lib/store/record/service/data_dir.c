@@ -55,16 +55,39 @@ bool blx__data_stamp_is_same(const struct blx__data_stamp *a, const struct blx__
 	       strcmp(a->identity, b->identity) == 0;
 }
 
+/* ---- identities ------------------------------------------------------------------ */
+
+void blx__stamp_file_bind(struct blx__stamp_file *file, const struct blx__data_dir *dir)
+{
+	(void)snprintf(file->identity, sizeof file->identity, "%" PRIx64 ":%" PRIx64, dir->inode,
+		dir->born_ns);
+}
+
 /* An NFS server knows the time of birth, and its clients may not. */
-static bool is_same_dir(const struct blx__data_stamp *stamp, const struct blx__data_dir *dir)
+static bool has_numbers(const struct blx__data_dir *dir, const char *identity)
 {
 	char *end;
-	uint64_t inode = strtoull(
-		stamp->identity + (blx__data_stamp_is_blank(stamp) ? strlen(BLANK) : 0), &end, 16);
+	uint64_t inode = strtoull(identity, &end, 16);
 	uint64_t born_ns = *end == ':' ? strtoull(end + 1, NULL, 16) : 0;
 
 	return inode == 0 || (inode == dir->inode && (born_ns == dir->born_ns || born_ns == 0 ||
 							     dir->born_ns == 0));
+}
+
+/*
+ * The mark of a move takes the identity out of the record. The stamp file then says to which
+ * directory it was written, which a copy of that directory cannot match. Release 0.4 wrote no
+ * identity: its flag "sent" proves that no service has written there since, and its stamp of a
+ * running service proves nothing.
+ */
+static bool is_same_dir(const struct blx__data_stamp *stamp, const struct blx__data_dir *dir)
+{
+	if (!blx__data_stamp_is_moved(stamp)) {
+		return has_numbers(dir,
+			stamp->identity + (blx__data_stamp_is_blank(stamp) ? strlen(BLANK) : 0));
+	}
+	return dir->file.identity[0] != '\0' ? has_numbers(dir, dir->file.identity)
+					     : dir->file.state == BLX__STAMP_SENT;
 }
 
 /* ---- the judge ------------------------------------------------------------------- */
@@ -212,7 +235,20 @@ void blx__data_next_stamp(const struct blx__data_claim *claim, const struct blx_
 		memcpy(ret_file->node, stamp.node, sizeof ret_file->node);
 		(void)snprintf(ret_file->cluster, sizeof ret_file->cluster, "%s",
 			claim->cluster != NULL ? claim->cluster : "");
+		blx__stamp_file_bind(ret_file, dir);
 	}
+}
+
+struct blx__stamp_file blx__data_flag(const struct blx__data_claim *claim,
+	const struct blx__data_dir *dir, enum blx__stamp_state state, int64_t serial)
+{
+	struct blx__stamp_file file = {
+		.state = (int)state, .id = claim->stamp.id, .serial = serial};
+
+	(void)snprintf(file.service, sizeof file.service, "%s", claim->service);
+	(void)snprintf(file.node, sizeof file.node, "%s", claim->node);
+	blx__stamp_file_bind(&file, dir);
+	return file;
 }
 
 /* ---- explanations ---------------------------------------------------------------- */
@@ -293,9 +329,11 @@ size_t blx__stamp_file_encode(
 
 	PRE(file->state >= BLX__STAMP_CURRENT && file->state <= BLX__STAMP_PARTIAL);
 
-	root = json_pack("{s:I, s:I, s:s, s:s, s:s, s:s*}", "id", (json_int_t)file->id, "serial",
-		(json_int_t)file->serial, "service", file->service, "node", file->node, "state",
-		states[file->state], "cluster", file->cluster[0] != '\0' ? file->cluster : NULL);
+	root = json_pack("{s:I, s:I, s:s, s:s, s:s, s:s*, s:s*}", "id", (json_int_t)file->id,
+		"serial", (json_int_t)file->serial, "service", file->service, "node", file->node,
+		"state", states[file->state], "cluster",
+		file->cluster[0] != '\0' ? file->cluster : NULL, "identity",
+		file->identity[0] != '\0' ? file->identity : NULL);
 	len = root != NULL ? json_dumpb(root, ret_text, BLX__STAMP_FILE_SIZE - 2, JSON_COMPACT) : 0;
 	json_decref(root);
 	if (len == 0 || len > BLX__STAMP_FILE_SIZE - 2) {
@@ -346,6 +384,7 @@ int blx__stamp_file_decode(const void *text, size_t len, struct blx__stamp_file 
 	if (cluster != NULL && strlen(cluster) < sizeof file.cluster) {
 		memcpy(file.cluster, cluster, strlen(cluster));
 	}
+	(void)decode_name(root, "identity", file.identity);
 	json_decref(root);
 	*ret_file = file.state != BLX__STAMP_DAMAGED
 			    ? file

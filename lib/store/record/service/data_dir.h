@@ -38,6 +38,7 @@ struct blx__stamp_file {
 	char service[BLX_NAME_SIZE];
 	char node[BLX_NAME_SIZE];
 	char cluster[BLX__CLUSTER_ID_TEXT]; /* empty: unknown */
+	char identity[BLX_NAME_SIZE];       /* of the directory that it was written to; likewise */
 };
 
 /* A host's own copy of the last stamp that it has written for a service (service/leftovers.h). */
@@ -112,6 +113,13 @@ enum blx__data_content blx__data_content(const struct blx__data_dir *dir);
 void blx__data_next_stamp(const struct blx__data_claim *claim, const struct blx__data_dir *dir,
 	uint64_t fresh_id, struct blx__data_stamp *ret_stamp, struct blx__stamp_file *ret_file);
 
+/* Returns the stamp file that flags a directory of the claim's data as sent or partial. */
+struct blx__stamp_file blx__data_flag(const struct blx__data_claim *claim,
+	const struct blx__data_dir *dir, enum blx__stamp_state state, int64_t serial);
+
+/* Writes the identity of the directory into a stamp file that is meant for it. */
+void blx__stamp_file_bind(struct blx__stamp_file *file, const struct blx__data_dir *dir);
+
 /* Returns whether the directory was empty when its owner took it, and so has no stamp file yet. */
 bool blx__data_stamp_is_blank(const struct blx__data_stamp *stamp);
 
@@ -120,7 +128,7 @@ bool blx__data_stamp_is_blank(const struct blx__data_stamp *stamp);
 struct blx__data_stamp blx__data_stamp_of_lost(const char *node);
 
 /* Marks the stamp as moved: on that node, and only there, a directory passes although it is flagged
- * as sent. The node's next stamp ends that. */
+ * as sent. The node's next stamp ends that. Until then, only the stamp file has an identity. */
 void blx__data_stamp_move(struct blx__data_stamp *stamp, const char *node);
 bool blx__data_stamp_is_moved(const struct blx__data_stamp *stamp);
 
