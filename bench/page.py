@@ -28,7 +28,7 @@ class Headline(NamedTuple):
     section: str
     what: str  # a pattern; the last matching row counts
     unit: str
-    contestants: tuple[str, ...] = ()  # libblixard's and the peer's, if the section is a contest
+    contestants: tuple[str, ...] = ()  # libblixard's and the peers', if the section is a contest
 
 
 SECTIONS = {
@@ -182,19 +182,21 @@ UNITS = {"us p50": "µs, median", "ms p50": "ms, median", "ms max": "ms, longest
          "MB written each, all members": "MB written per put, all members"}
 BESIDE_PACEMAKER = ("blixard", "Pacemaker")
 BESIDE_NOMAD = ("blixard", "Nomad")
-# By the peer and the title of their table. A section without results gives no rows.
-HEADLINES = {
-    ("etcd", "three members"): (
+# By the peers and the title of their table. A section without results gives no rows.
+HEADLINES: dict[tuple[tuple[str, ...], str], tuple[Headline, ...]] = {
+    (("etcd",), "three members"): (
         Headline("puts per second, 64 writers", "sockets", "put 256 B, 64 writers", "per s"),
         Headline("linearizable reads per second", "sockets", "linearizable read, 64 readers", "per s"),
         Headline("outage, leader killed, ms", "failover", ".* leader is killed", "ms"),
         Headline("outage, leader cut off, ms", "failover", ".* leader is cut off", "ms"),
         Headline(r"memory with \1 keys, MB", "keys", "(.*) keys: memory of a member", "MB")),
-    ("Pacemaker", "a floating address, `failover.time 3s`"): (
+    (("etcd", "ZooKeeper"), "the leader's disk hangs"): (
+        Headline("outage, ms", "gray", ".* leader's disk hangs .*", "ms", ("blixard", "etcd", "ZooKeeper")),),
+    (("Pacemaker",), "a floating address, `failover.time 3s`"): (
         Headline("outage, power failure, s", "peers", "power failure", "s", BESIDE_PACEMAKER),
         Headline("outage, partition, s", "peers", "partition", "s", BESIDE_PACEMAKER),
         Headline("outage, partition of the leader, s", "peers", "partition, leader", "s", BESIDE_PACEMAKER)),
-    ("Nomad", "services, default settings"): (
+    (("Nomad",), "services, default settings"): (
         Headline("memory of an idle host, MB", "nomad", "an idle host: memory, PSS", "MB"),
         Headline(r"start of \1 processes, s", "nomad", r"(\d+) processes: all answer", "s"),
         Headline("outage, power failure, s", "nomad_faults", "power failure, follower", "s of outage", BESIDE_NOMAD),
@@ -337,7 +339,8 @@ def headline(line: Headline, peer: str, rows: list[Row]) -> list[str]:
                 and row["peer"] in (peer, None) and re.fullmatch(what, row["what"])][-1]
 
     if line.contestants:
-        return [line.label, *(f"{last(f'{name}: {line.what}')['median']:.1f}" for name in line.contestants)]
+        medians = (last(f"{name}: {line.what}")["median"] for name in line.contestants)
+        return [line.label, *(number(median) if line.unit == "ms" else f"{median:.1f}" for median in medians)]
     row = last(line.what)
     return [re.sub(f"^{line.what}$", line.label, row["what"]), number(row["median"]), number(row["peer_median"])]
 
@@ -348,10 +351,10 @@ def headlines(runs: dict[str, Run], rows: list[Row]) -> Iterator[str]:
         return " or ".join(sorted({re.split("[ -]", runs[line.section]["conditions"][name])[0] for line in lines}))
 
     measured = {key: [line for line in lines if line.section in runs] for key, lines in HEADLINES.items()}
-    for (peer, title), lines in measured.items():
+    for (peers, title), lines in measured.items():
         if lines:
-            yield table([title, "libblixard", f"{peer} {condition(peer.lower(), lines)}"],
-                        [headline(line, peer, rows) for line in lines])
+            yield table([title, "libblixard", *(f"{peer} {condition(peer.lower(), lines)}" for peer in peers)],
+                        [headline(line, peers[0], rows) for line in lines])
     yield f"All hosts share one machine with {condition('hardware', itertools.chain(*measured.values()))} CPUs."
 
 
