@@ -80,6 +80,14 @@ static bool is_empty(const struct sim_member *member)
 	return blx__machine_revision(blx__node_machine(member->node)) == 0;
 }
 
+/* As "blixard snapshot save", the operator waits for the answer. The member cannot know that a
+ * guest has given up, and would keep the file for it, of which it has only a few. */
+static void ask_source(struct sim_disaster *disaster, uint8_t op, struct blx__buf *body)
+{
+	sim_guest_ask(&disaster->guest, disaster->source, op, body, BLX__REQUEST_TIMEOUT_MS);
+	sim_event_cancel(world_of(disaster), &disaster->guest.patience);
+}
+
 static void on_turn(struct sim_guest *guest, struct sim_member *member)
 {
 	struct sim_disaster *disaster = (struct sim_disaster *)guest;
@@ -91,8 +99,7 @@ static void on_turn(struct sim_guest *guest, struct sim_member *member)
 	if (disaster->file.token != 0 && sim_member_is_up(disaster->source) &&
 		disaster->source->incarnation == disaster->incarnation) {
 		sim_backup_file_encode(&disaster->file, &body);
-		sim_guest_ask(guest, disaster->source, BLX__OP_SNAP_PIECE, &body,
-			BLX__REQUEST_TIMEOUT_MS);
+		ask_source(disaster, BLX__OP_SNAP_PIECE, &body);
 	} else if (world_of(disaster)->now_ns < disaster->due_ns || is_empty(member) ||
 		   (world_of(disaster)->now_ns < guest->cluster->plan->chaos_ns + PATIENCE_NS / 2 &&
 			   !is_data_written(guest->cluster) && sim_chance(&guest->rng, 985))) {
@@ -102,7 +109,7 @@ static void on_turn(struct sim_guest *guest, struct sim_member *member)
 		disaster->incarnation = member->incarnation;
 		disaster->is_busy_backup = is_data_written(guest->cluster);
 		sim_backup_file_begin(&disaster->file);
-		sim_guest_ask(guest, member, BLX__OP_SNAP_MAKE, &body, BLX__REQUEST_TIMEOUT_MS);
+		ask_source(disaster, BLX__OP_SNAP_MAKE, &body);
 	}
 }
 
