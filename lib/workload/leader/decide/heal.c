@@ -38,7 +38,7 @@ static bool is_misplaced(const struct blx__scene_service *service)
 
 bool blx__heal_is_due(const struct blx__scene_service *service)
 {
-	return is_misnamed(service) || is_misplaced(service);
+	return is_misnamed(service) || is_misplaced(service) || blx__heal_is_adopted(service);
 }
 
 /* The group of a sharded service could not check its node and its unit when it was adopted. And the
@@ -63,7 +63,12 @@ static void accept(struct blx__hand *hand, enum blx__adoption adoption)
 	struct blx__service *record = hand->service;
 	struct blx__why why;
 
+	PRE(adoption != BLX__ADOPTION_PENDING);
+
 	record->stop_agreed = blx__stop_agreed_ms(record);
+	if (record->reason == BLX_REASON_GATE_PENDING) {
+		(void)blx__service_explain(record, BLX_REASON_NONE, "");
+	}
 	if (adoption == BLX__ADOPTION_VOID) {
 		(void)blx__service_explain(record, BLX_REASON_REFUSED,
 			"not adopted: the unit is not known to run on that node");
@@ -82,6 +87,23 @@ static void accept(struct blx__hand *hand, enum blx__adoption adoption)
 	}
 }
 
+/* A record with an owner and without a reason reads as a start in progress. After a recovery, the
+ * wait for the token may last until an operator acts. */
+static void explain_adoption(const struct blx__scene *scene,
+	const struct blx__scene_service *service, struct blx__moves *moves)
+{
+	struct blx__hand hand;
+
+	if (scene->has_unit_reports && service->wanted == BLX_SERVICE_RUNNING &&
+		service->reason != BLX_REASON_GATE_PENDING && blx__recovery_holds(scene, service) &&
+		blx__hand_begin(&hand, scene, service->name)) {
+		(void)blx__service_explain(hand.service, BLX_REASON_GATE_PENDING,
+			"its adoption waits, because a host of the former cluster may still run "
+			"it; see \"blixard status\"");
+		blx__hand_end(&hand, moves, NULL);
+	}
+}
+
 void blx__plan_heal(const struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves)
 {
@@ -92,7 +114,11 @@ void blx__plan_heal(const struct blx__scene *scene, const struct blx__scene_serv
 					      ? blx__gates_judge_adoption(scene, service)
 					      : BLX__ADOPTION_VALID;
 
-	if (adoption == BLX__ADOPTION_PENDING || !blx__hand_begin(&hand, scene, service->name)) {
+	if (adoption == BLX__ADOPTION_PENDING) {
+		explain_adoption(scene, service, moves);
+		return;
+	}
+	if (!blx__hand_begin(&hand, scene, service->name)) {
 		return;
 	}
 	record = hand.service;

@@ -28,7 +28,8 @@ static inline bool blx__heal_has_returned(
 	return owner != NULL && service->lease_epoch < owner->lease_epoch && !owner->is_lost;
 }
 
-/* True if the record or the placement does not agree with the owner and the reported state. */
+/* True if the record or the placement does not agree with the owner and the reported state, or the
+ * owner has no token. */
 bool blx__heal_is_due(const struct blx__scene_service *service);
 
 /* Corrects all of these in one step. */
