@@ -18,11 +18,15 @@
 
 #define CHOICE     "add --retry to run them, or --jobs-done if their work is done"
 
-#define ANSWERS    (BLX_APPLY_RETRY | BLX_APPLY_JOBS_DONE)
+/* The note of a recovery has no version. Each release after 0.4 writes this list, also an empty one
+ * (store/record/cluster/ancestors.h). */
+static bool is_note_of_old_release(const json_t *note)
+{
+	return json_object_get(note, "earlier_clusters") == NULL;
+}
 
-/* *ret_revision 0: the cluster is not recovered, or the client may not know. A recovery by release
- * 0.4 or earlier lists no earlier clusters. Its operator has applied the files before the upgrade.
- */
+/* *ret_revision 0: the cluster is not recovered, or the client may not know. Or an old release has
+ * recovered it, and its operator has applied the files before the upgrade. */
 static int read_recovery(
 	const struct run *run, const blx_read_opts *opts, uint64_t *ret_revision, blx_error *error)
 {
@@ -32,7 +36,7 @@ static int read_recovery(
 		rv == 0 ? json_loadb(blx_value_data(value), blx_value_len(value), 0, NULL) : NULL;
 
 	*ret_revision =
-		json_object_get(note, "earlier_clusters") != NULL ? blx_value_revision(value) : 0;
+		note == NULL || is_note_of_old_release(note) ? 0 : blx_value_revision(value);
 	json_decref(note);
 	blx_value_free(value);
 	return rv == BLX_ENOENT || rv == BLX_EPERM ? 0 : rv;
@@ -69,6 +73,21 @@ static bool gets_run(const struct run *run, const struct step *step)
 	return gets;
 }
 
+static bool has_due_jobs(const struct run *run)
+{
+	for (size_t i = 0; i < run->plan.count; i++) {
+		if (gets_run(run, &run->plan.steps[i])) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool has_answer(const struct run *run)
+{
+	return (run->opts.flags & (BLX_APPLY_RETRY | BLX_APPLY_JOBS_DONE)) != 0;
+}
+
 static void list_due_jobs(const struct run *run, char ret_names[NAMES_SIZE])
 {
 	size_t more = 0;
@@ -102,15 +121,15 @@ static int find_repeated_jobs(const struct run *run, char ret_names[NAMES_SIZE],
 	uint64_t recovered = 0;
 	int rv = 0;
 
-	list_due_jobs(run, ret_names);
-	if (ret_names[0] != '\0' && run->client != NULL && (run->opts.flags & ANSWERS) == 0) {
+	ret_names[0] = '\0';
+	if (run->client != NULL && !has_answer(run) && has_due_jobs(run)) {
 		rv = read_recovery(run, &opts, &recovered, error);
 	}
 	if (rv == 0 && recovered != 0) {
 		rv = blx__releases_read(&releases, run->client, &opts, 0, error);
 	}
-	if (recovered == 0 || is_answered(&releases, recovered)) {
-		ret_names[0] = '\0';
+	if (recovered != 0 && !is_answered(&releases, recovered)) {
+		list_due_jobs(run, ret_names);
 	}
 	blx__releases_finish(&releases);
 	return rv == BLX_EPERM ? 0 : rv;
@@ -118,12 +137,7 @@ static int find_repeated_jobs(const struct run *run, char ret_names[NAMES_SIZE],
 
 bool blx__run_answers_for_jobs(const struct run *run)
 {
-	char names[NAMES_SIZE] = "";
-
-	if ((run->opts.flags & ANSWERS) != 0) {
-		list_due_jobs(run, names);
-	}
-	return names[0] != '\0';
+	return has_answer(run) && has_due_jobs(run);
 }
 
 int blx__run_refuse_repeated_jobs(struct run *run)
