@@ -496,7 +496,7 @@ typedef struct blx_node_state {
 	uint64_t revision;
 	int is_leader;
 	/* 1: the member has applied everything that its leader had committed when they
-	 * first made contact. It is ready to serve. */
+	 * first made contact, and the version of a new cluster. It is ready to serve. */
 	int is_caught_up;
 	int is_failed;
 	int is_removed; /* removed from the cluster and idle; see blx_member_remove() */

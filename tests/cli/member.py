@@ -95,8 +95,6 @@ class WithMember(unittest.TestCase):
         cls.addClassCleanup(cls.member.wait)
         cls.addClassCleanup(cls.member.terminate)
         cls.blixard("cluster", "wait", "--timeout", "1m")
-        # The leader raises the cluster version at its next tick. Until then, apply makes no release.
-        cls.blixard("watch", "/:config/version", "--initial", "--count", "1")
 
     @classmethod
     def blixard(cls, *words, code=0, stdin=""):

@@ -401,4 +401,11 @@ class Teams(Releasing):
         self.assertIn("make no release", str(result["problems"]))
 
 
+class NewCluster(WithMember):
+    election_timeout_ms = 30000  # so the member's first tick comes long after "cluster wait"
+
+    def test_the_first_apply_makes_a_release(self):
+        self.assertEqual(self.json("apply", "-", stdin=json.dumps(site("v1"))).get("release"), 1)
+
+
 unittest.main()

@@ -94,6 +94,11 @@ struct blx__group {
 	bool version_writing; /* a write of the cluster version is in flight; version.h */
 	bool version_was_refused;    /* such a write has failed */
 	uint64_t version_awaited_ns; /* when a write first waited for an initial member; 0: never */
+	struct {
+		bool has_begun; /* the member has caught up without a version, at since_ns */
+		uint64_t since_ns;
+		bool is_settled; /* the member has a version, or no longer waits for one */
+	} first_version;
 
 	_Atomic uint64_t heard_ns; /* ANY THREAD: when a leader was last heard; 0: never */
 	_Atomic bool is_leader;    /* ANY THREAD */

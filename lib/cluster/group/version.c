@@ -17,7 +17,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* How long writes wait for the last initial member. Less than the default timeout of a call. */
+/* How long requests wait for the last initial member. Less than the default timeout of a call. */
 #define AWAIT_NS (2 * BLX__NS_PER_S)
 
 static const uint8_t *const key = (const uint8_t *)BLX__SETTING_VERSION_KEY;
@@ -242,4 +242,39 @@ void blx__group_version_tick(struct blx__group *group)
 	if (least > found.version) {
 		version_write(group, &found, least);
 	}
+}
+
+/* ---- the first version ----------------------------------------------------------- */
+
+bool blx__group_awaits_version(struct blx__group *group)
+{
+	return !group->first_version.is_settled && blx__group_version(group) == 1;
+}
+
+/* A leader raises the version at its next tick after the last initial member has connected. */
+static bool first_version_may_come(struct blx__group *group)
+{
+	uint64_t limit_ns = AWAIT_NS + group->info.opts.heartbeat_ms * (uint64_t)BLX__NS_PER_MS;
+
+	return least_of_members(group) != 1 &&
+	       (blx__group_now_ns(group) - group->first_version.since_ns < limit_ns ||
+		       (group->version_writing && !group->version_was_refused));
+}
+
+bool blx__group_version_poll(struct blx__group *group)
+{
+	PRE(group->info.system == NULL);
+
+	if (group->first_version.is_settled) {
+		return false;
+	}
+	if (blx__group_awaits_version(group) && group->info.caught_up &&
+		!group->first_version.has_begun) {
+		group->first_version.has_begun = true;
+		group->first_version.since_ns = blx__group_now_ns(group);
+		blx__group_version_tick(group);
+	}
+	group->first_version.is_settled = !blx__group_awaits_version(group) ||
+					  (group->info.caught_up && !first_version_may_come(group));
+	return group->first_version.is_settled;
 }

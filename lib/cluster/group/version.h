@@ -36,4 +36,13 @@ int blx__group_version_check(struct blx__group *group, blx_error *error);
  * it is older than the cluster version. Call it at each tick. */
 void blx__group_version_tick(struct blx__group *group);
 
+/* Returns whether the replica has no cluster version yet, and may be about to get one. The member
+ * is not ready until then, or a new cluster would begin with the behaviour of version 1. That wait
+ * is brief if an initial member is absent, and there is none beside a member of version 1. */
+bool blx__group_awaits_version(struct blx__group *group);
+
+/* Writes the first version as soon as the leader has caught up. Returns true once, when the wait
+ * for that version has ended. Call it after each event. */
+bool blx__group_version_poll(struct blx__group *group);
+
 #endif

@@ -7,6 +7,7 @@
 #include "cluster/group/membership/lost_key.h"
 #include "cluster/group/membership/removed.h"
 #include "cluster/group/stats.h"
+#include "cluster/group/version.h"
 #include "cluster/member/impl.h"
 #include "cluster/member/saves.h"
 #include "cluster/member/successor.h"
@@ -467,6 +468,9 @@ static void dispatch_to_replica(
 		blx__removed_refuse(node->group, request);
 	} else if (confirm && leaderless_for_long(group)) {
 		fail_no_leader(group, request);
+	} else if (confirm && blx__group_awaits_version(node->group)) {
+		blx__group_defer(
+			group, request); /* its answer would say that the cluster is ready */
 	} else if (confirm) {
 		blx__group_read(group, request);
 	} else if (row->is_read && !blx__group_info(group)->caught_up &&

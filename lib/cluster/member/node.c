@@ -12,6 +12,7 @@
 #include "cluster/group/io/disk.h"
 #include "cluster/group/io/disk_monitor.h"
 #include "cluster/group/own_write.h"
+#include "cluster/group/version.h"
 #include "store/kv/path.h"
 #include "store/record/table/fields.h"
 #include "cluster/serve/forward.h"
@@ -135,15 +136,16 @@ static bool cannot_commit(struct blx__group *group)
 static const char *find_lack(struct blx__node *node)
 {
 	const struct blx__group_info *info = blx__group_info(node->group);
-	const char *lack = info->removed                         ? "it was removed from its cluster"
-			   : !blx__group_has_leader(node->group) ? lack_of_leader(node->group)
-			   : !info->caught_up           ? "it has not caught up with its leader"
-			   : cannot_commit(node->group) ? "its cluster cannot commit writes"
-			   : blx__disk_speed_of(node->group, node->identity.id).is_hung
-				   ? "its disk hangs"
-			   : node->lagging.is_own          ? "it lags behind its leader"
-			   : awaits_promotion(node->group) ? "it is not a voter yet"
-							   : NULL;
+	const char *lack =
+		info->removed                            ? "it was removed from its cluster"
+		: !blx__group_has_leader(node->group)    ? lack_of_leader(node->group)
+		: !info->caught_up                       ? "it has not caught up with its leader"
+		: blx__group_awaits_version(node->group) ? "its new cluster has no version yet"
+		: cannot_commit(node->group)             ? "its cluster cannot commit writes"
+		: blx__disk_speed_of(node->group, node->identity.id).is_hung ? "its disk hangs"
+		: node->lagging.is_own          ? "it lags behind its leader"
+		: awaits_promotion(node->group) ? "it is not a voter yet"
+						: NULL;
 
 	blx__modules_foreach (module, node) {
 		if (lack == NULL && module->ops->lack != NULL) {
@@ -173,7 +175,7 @@ static void view_update(struct blx__node *node)
 		.applied_index = blx__raft_applied(info->raft),
 		.leader_id = info->leader,
 		.is_leader = blx__group_is_leader(node->group),
-		.is_caught_up = info->caught_up,
+		.is_caught_up = info->caught_up && !blx__group_awaits_version(node->group),
 		.is_failed = info->failed,
 		.is_removed = info->removed,
 	};
@@ -233,6 +235,9 @@ void blx__node_poll(struct blx__node *node)
 	blx__shards_poll(&node->shards);
 	blx__regions_poll(&node->regions);
 	if (blx__group_catch_up(group)) {
+		blx__node_wake_waiting(&node->system);
+	}
+	if (blx__group_version_poll(group)) {
 		blx__node_wake_waiting(&node->system);
 	}
 	blx__access_commit_poll(&node->access_commit, group, &node->clients);

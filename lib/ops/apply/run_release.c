@@ -203,7 +203,11 @@ static int run_read_version(struct run *run)
 
 	if (rv == 0 && blx__field_number(status, "cluster_version") < RELEASES_VERSION) {
 		run->release.place = RELEASE_NOWHERE;
-		if (run->opts.label != NULL) {
+		if (blx__field_number(status, "cluster_version") == 1) {
+			(void)blx__error_set(&run->release.refusal, BLX_EVERSION,
+				"the cluster has no version yet, so start, upgrade or remove each "
+				"of its initial members");
+		} else if (run->opts.label != NULL) {
 			(void)blx__error_set(&run->release.refusal, BLX_EVERSION,
 				"that needs cluster version %d, so upgrade all members",
 				RELEASES_VERSION);

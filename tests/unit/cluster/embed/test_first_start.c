@@ -2,6 +2,7 @@
 /* A member bootstraps or joins in blx_node_create(), becomes ready, and leaves. */
 #include "support/test.h"
 
+#include "core/base/format.h"
 #include "support/port.h"
 #include "support/scratch.h"
 
@@ -11,6 +12,7 @@
 #include <spawn.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -859,4 +861,55 @@ Test(first_start, keeps_the_handle_for_a_thread_that_finish_joins, .init = begin
 		.flags = BLX_DRIVER_REPORTS});
 	stop(&a);
 	cr_assert_eq(saved, BLX_EUNAVAILABLE);
+}
+
+static void assert_has_version(struct member *member)
+{
+	blx_value *value = NULL;
+
+	OK(blx_get(blx_node_client(member->node), "/:config/version", NULL, &value, NULL, &error));
+	cr_assert_eq(strtol(blx_value_data(value), NULL, 10), BLX__FORMAT);
+	blx_value_free(value);
+}
+
+/* The member's first tick comes after 3 s. */
+Test(first_start, a_new_cluster_has_its_version_when_it_has_caught_up, .init = begin, .fini = end)
+{
+	blx_node_state state = BLX_NODE_STATE_INIT;
+
+	a.opts.flags = BLX_NODE_BOOTSTRAP;
+	a.opts.election_timeout_ms = 30000;
+	OK(create(&a));
+	OK(blx_node_start(a.node, &error));
+	while (blx_node_state_get(a.node, &state) == 0 && !state.is_caught_up) {
+		(void)poll(NULL, 0, 1); /* between two polls */
+	}
+	assert_has_version(&a);
+}
+
+Test(first_start, an_initial_follower_has_the_version_when_it_is_ready, .init = begin, .fini = end)
+{
+	const blx_member members[] = {{"a", a.address}, {"b", b.address}};
+	struct member *const both[] = {&a, &b};
+	blx_bundle_opts bundles = BLX_BUNDLE_OPTS_INIT;
+
+	bundles.dir = scratch.dir;
+	bundles.members = members;
+	bundles.members_count = 2;
+	OK(blx_cluster_bundle(&bundles, &error));
+	for (size_t i = 0; i < 2; i++) {
+		blx_init_opts init = BLX_INIT_OPTS_INIT;
+		char from[sizeof a.dir + 8];
+
+		(void)snprintf(from, sizeof from, "%s.bundle", both[i]->dir);
+		init.data_dir = both[i]->dir;
+		init.from = from;
+		OK(blx_cluster_init(&init, &error));
+		OK(create(both[i]));
+		OK(blx_node_start(both[i]->node, &error));
+	}
+	for (size_t i = 0; i < 2; i++) {
+		OK(blx_ready_wait(blx_node_client(both[i]->node), READY_MS, &error));
+		assert_has_version(both[i]);
+	}
 }
