@@ -87,9 +87,10 @@ BLX_API int blx_deployment_status(blx_client *client, const char *name, const bl
  * that the client may read, it waits for the version with the same definition and that content.
  *
  * BLX_EFAILED: the version has failed, and the message says why. If the cluster reverts it, the
- * call first waits for that, as long as there is time. BLX_ECONFLICT: a later version has replaced
- * it before it was complete, or the deployment was stopped or started meanwhile. BLX_ETIMEOUT: the
- * message says how far the rollout is; it continues.
+ * call first waits for that, as long as there is time. BLX_EFAILED also if a job in "after" holds
+ * the version back, and has failed or has not run its present definition. BLX_ECONFLICT: a later
+ * version has replaced it before it was complete, or the deployment was stopped or started
+ * meanwhile. BLX_ETIMEOUT: the message says how far the rollout is; it continues.
  */
 BLX_API int blx_deployment_wait(blx_client *client, const char *name, uint64_t version,
 	uint32_t timeout_ms, blx_error *error);

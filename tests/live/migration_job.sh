@@ -43,6 +43,7 @@ expect 0 "" apply --wait
 echo "-- the old release starts again after a failed migration"
 release v2
 expect 1 "apply with --retry" apply --restart --wait
+expect 1 "waits for migrate, which is a job whose last run has not succeeded" blx deploy wait app
 crash app
 crash worker
 until_true 60 has_started app "v1 v1"

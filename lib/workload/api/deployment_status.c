@@ -14,6 +14,7 @@
 #include "store/record/deployment/serial.h"
 #include "store/record/table/value.h"
 #include "workload/api/deployment_inputs.h"
+#include "workload/api/deployment_jobs.h"
 #include "workload/api/deployment_skipped.h"
 #include "workload/api/deployment_vip.h"
 
@@ -690,6 +691,14 @@ static int judge(struct wait *wait, blx_error *error)
 	return BLX__AWAIT_PENDING;
 }
 
+static bool awaits_start_of_target(const struct wait *wait)
+{
+	const struct blx__deployment *record = &wait->status.record;
+
+	return !blx__deployment_is_idle(record) &&
+	       (uint64_t)blx__deployment_target(record)->version == wait->version;
+}
+
 /* It is enough to watch one record that has to change. */
 static int check(struct blx__await *await, blx_error *error)
 {
@@ -719,6 +728,11 @@ static int check(struct blx__await *await, blx_error *error)
 	}
 	if (rv == 0) {
 		rv = judge(wait, error);
+		if (rv == BLX__AWAIT_PENDING && awaits_start_of_target(wait) &&
+			blx__deployment_check_jobs(&status->record, wait->name, await->client,
+				await->until_ns, error) != 0) {
+			rv = BLX_EFAILED;
+		}
 	}
 	if (rv == BLX__AWAIT_PENDING && wait->has_puts && status->busy[0] != '\0') {
 		blx__await_record(await, BLX_RECORD_SERVICE, status->busy, status->busy_revision);

@@ -2,7 +2,7 @@
 # In libblixard-migration.
 lib_workload_api = static_library('blx-workload-api',
   files(
-    'deployment.c', 'deployment_inputs.c',
+    'deployment.c', 'deployment_inputs.c', 'deployment_jobs.c',
     'deployment_status.c', 'deployment_vip.c', 'former_hosts.c', 'node_services.c', 'place_model.c', 'placement.c', 'service.c',
     'deployment_skipped.c', 'place_model_dirs.c',
     'place_model_for.c', 'service_ask.c', 'service_data.c', 'service_verdict.c', 'request_wait.c',

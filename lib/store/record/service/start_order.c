@@ -78,20 +78,20 @@ static enum blx__dependency state_of_calendar(const struct blx__job *job)
 		       : BLX__DEPENDENCY_CALENDAR_PENDING;
 }
 
-/* A sharded service may reach the replica later than its job. */
-static enum blx__dependency state_of_job(
-	const struct blx__tree *tree, const char *name, const struct blx__job *job)
+enum blx__dependency blx__dependency_of_job(
+	const struct blx__job *job, const struct blx__service *service)
 {
-	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
 	const struct blx__run *run;
 
+	if (job->calendar[0] != '\0') {
+		return state_of_calendar(job);
+	}
 	if (job->runs_count == 0) {
 		return BLX__DEPENDENCY_JOB_IDLE;
 	}
-	if (!decode(BLX_RECORD_SERVICE, blx__tree_child(tree, SERVICES_DIR, name), service)) {
+	if (service == NULL) {
 		return BLX__DEPENDENCY_JOB_PENDING;
 	}
-	blx__free(service->extra);
 	run = blx__job_definition_run(job, service);
 	if (run == NULL) {
 		return BLX__DEPENDENCY_JOB_OUTDATED;
@@ -101,6 +101,20 @@ static enum blx__dependency state_of_job(
 	}
 	return run->state == BLX__RUN_SUCCEEDED ? BLX__DEPENDENCY_JOB_SUCCEEDED
 						: BLX__DEPENDENCY_JOB_FAILED;
+}
+
+/* A sharded service may reach the replica later than its job. */
+static enum blx__dependency state_of_job(
+	const struct blx__tree *tree, const char *name, const struct blx__job *job)
+{
+	BLX__CLEANUP_FREE struct blx__service *service =
+		job->calendar[0] == '\0' ? blx__malloc(sizeof *service) : NULL;
+
+	if (!decode(BLX_RECORD_SERVICE, blx__tree_child(tree, SERVICES_DIR, name), service)) {
+		return blx__dependency_of_job(job, NULL);
+	}
+	blx__free(service->extra);
+	return blx__dependency_of_job(job, service);
 }
 
 static enum blx__dependency state_of_instances(const struct blx__tree *tree, const char *name)
@@ -140,7 +154,7 @@ enum blx__dependency blx__dependency_state(const struct blx__tree *tree, const c
 		return BLX__DEPENDENCY_NOT_READY;
 	}
 	blx__free(job->extra);
-	return job->calendar[0] != '\0' ? state_of_calendar(job) : state_of_job(tree, name, job);
+	return state_of_job(tree, name, job);
 }
 
 void blx__dependency_explain(const char *name, enum blx__dependency state, char *text, size_t size)

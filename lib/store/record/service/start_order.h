@@ -59,6 +59,12 @@ static inline bool blx__dependency_is_coming(enum blx__dependency state)
  * latest run of its present definition has succeeded; with a calendar, if any run has. */
 enum blx__dependency blx__dependency_state(const struct blx__tree *tree, const char *name);
 
+/* Likewise for a job whose records the caller has. service is the job's; NULL: it is not known. */
+struct blx__job;
+struct blx__service;
+enum blx__dependency blx__dependency_of_job(
+	const struct blx__job *job, const struct blx__service *service);
+
 /* Says why a start waits for that name, which is not ready. */
 void blx__dependency_explain(const char *name, enum blx__dependency state, char *text, size_t size);
 

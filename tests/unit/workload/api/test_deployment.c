@@ -365,3 +365,20 @@ Test(deployment, a_transaction_defines_one_if_it_is_still_absent)
 	blx_free(change);
 	blx_txn_free(txn);
 }
+
+Test(deployment, a_wait_fails_with_the_job_that_holds_the_version_back)
+{
+	one_says(&one,
+		blx_job_define(one.client, "migrate", quoted("{'command': ['/bin/migrate']}"),
+			ONE_LONG_MS, NULL, &one.error),
+		0, "");
+	one_says(&one,
+		define("app", "{'copies': 1, 'command': ['/bin/app'], 'after': ['migrate']}"), 0,
+		"");
+	one_says(&one, blx_job_run(one.client, "migrate", ONE_LONG_MS, NULL, &one.error), 0, "");
+	cr_assert_eq(blx_deployment_wait(one.client, "app", 0, 300, NULL), BLX_ETIMEOUT);
+	one_says(&one, blx_job_stop(one.client, "migrate", ONE_LONG_MS, &one.error), 0, "");
+	one_says(&one, blx_rollout_restart(one.client, "app", ONE_LONG_MS, &one.error), 0, "");
+	one_says(&one, blx_deployment_wait(one.client, "app", 0, ONE_LONG_MS, &one.error),
+		BLX_EFAILED, "version 2 waits for migrate, which is a job whose last run has not");
+}
