@@ -234,6 +234,8 @@ BLX_API int blx_allow_list_ask(blx_client *client, const char *node, const char 
  *	files     by path: the size of a file that is to be put; null: it is to be removed
  *	moves     by name: the node to which a stored service is to migrate with its local data
  *	nodes     by name: the "fence_secret", "address" or "service-address" that a node is to get
+ *	interpreters  by name: the path after the "#!" of a command that is a file of the program.
+ *	          Hosts check that path, because they may not have the program yet
  *	waits     by name: true. The result's "waits" then has, for each of these stored services on
  *	          whose behalf the leader waits, {"for","node","text","left_ms"}
  *

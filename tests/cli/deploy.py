@@ -194,6 +194,19 @@ class Deploying(WithMember):
         self.assertIn("service twin: its unit",
                       self.apply("services: {twin: {unit: redis-server.service}}", code=5).err)
 
+    def test_a_dry_run_names_a_secret_that_cannot_be_a_variable(self):
+        site = "services: {x: {wanted: running, command: [/bin/true], secrets: {KEY: k}, secret_env: %s}}"
+        self.blixard("secret", "keygen", self.dir / "key")
+        self.blixard("secret", "use-key", self.dir / "key")
+        self.addCleanup(self.blixard, "kv", "rm", "/:secret-key")
+        self.addCleanup(self.blixard, "secret", "rm", "k")
+        for value, variables, is_named in ((b"\xff", "[KEY]", True), (b"a\0b", "[KEY]", True),
+                                           (b"\xff", "[]", False), ("\u00e4".encode(), "[KEY]", False)):
+            (self.dir / "value").write_bytes(value)
+            self.blixard("secret", "put", f"k={self.dir}/value")
+            said = self.apply(site % variables, "--dry-run").err
+            self.assertEqual("the secret k cannot be the variable KEY" in said, is_named, said)
+
     def test_refusals_name_the_object_once(self):
         self.apply(SITE)
         self.blixard("job", "define", "sum", "--calendar", "2199-01-01", "--", "/bin/true")

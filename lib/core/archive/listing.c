@@ -68,6 +68,7 @@ void blx__listing_finish(struct blx__listing *listing)
 		listing->newest = listed->older;
 		(void)tdelete(listed, &listing->index, compare);
 		free(listed->target);
+		free(listed->interpreter);
 		free(listed);
 	}
 }
@@ -161,6 +162,16 @@ static int check_entry(struct blx__listing *listing, const struct blx__archive_e
 	}
 }
 
+/* Returns false if out of memory. */
+static bool set_interpreter(struct blx__listed *listed, const char *path)
+{
+	char *former = listed->interpreter;
+
+	listed->interpreter = path[0] != '\0' ? strdup(path) : NULL;
+	free(former);
+	return path[0] == '\0' || listed->interpreter != NULL;
+}
+
 static int place_entry(struct blx__listing *listing, const struct blx__archive_entry *entry,
 	const struct blx__listed *like, struct blx__listing_step *step, blx_error *error)
 {
@@ -187,6 +198,9 @@ static int place_entry(struct blx__listing *listing, const struct blx__archive_e
 	listed->type = like->type;
 	listed->is_executable = like->is_executable;
 	listed->has_dos_interpreter = like->has_dos_interpreter;
+	if (!set_interpreter(listed, like->interpreter != NULL ? like->interpreter : "")) {
+		return fail_memory(error);
+	}
 	listing->file = entry->type == BLX__ARCHIVE_FILE ? listed : NULL;
 	listing->has_file = listing->has_file || listing->file != NULL;
 	if (like->type == BLX__ARCHIVE_SYMLINK) {
@@ -217,9 +231,16 @@ int blx__listing_add(struct blx__listing *listing, const struct blx__archive_ent
 int blx__listing_add_content(
 	struct blx__listing *listing, const void *bytes, size_t len, blx_error *error)
 {
-	if (listing->file != NULL) {
-		listing->file->has_dos_interpreter = blx__package_has_dos_interpreter(bytes, len);
-		listing->file = NULL;
+	struct blx__listed *file = listing->file;
+	char interpreter[BLX__INTERPRETER_SIZE];
+
+	listing->file = NULL;
+	if (file != NULL && file->is_executable) {
+		file->has_dos_interpreter = blx__package_has_dos_interpreter(bytes, len);
+		blx__package_interpreter(bytes, len, interpreter);
+		if (!set_interpreter(file, interpreter)) {
+			return fail_memory(error);
+		}
 	}
 	return blx__package_count(&listing->totals, 0, len, error);
 }

@@ -18,6 +18,7 @@ struct blx__listed {
 	enum blx__archive_type type; /* a hard link is a file */
 	bool is_executable;
 	bool has_dos_interpreter; /* see blx__package_has_dos_interpreter() */
+	char *interpreter;        /* owned; of an executable script, otherwise NULL */
 };
 
 /* Zeroed: no entry. */

@@ -62,6 +62,31 @@ bool blx__package_has_dos_interpreter(const void *head, size_t len)
 	       end[-1] == '\r' && memmem(line, (size_t)(end - line), " -", 2) == NULL;
 }
 
+void blx__package_interpreter(const void *head, size_t len, char ret_path[BLX__INTERPRETER_SIZE])
+{
+	const unsigned char *line = head;
+	size_t start = 2;
+	size_t end;
+
+	ret_path[0] = '\0';
+	if (len < 2 || memcmp(line, "#!", 2) != 0) {
+		return;
+	}
+	len = len < BLX__INTERPRETER_SIZE ? len : BLX__INTERPRETER_SIZE;
+	while (start < len && (line[start] == ' ' || line[start] == '\t')) {
+		start++;
+	}
+	end = start;
+	while (end < len && line[end] > ' ' && line[end] <= '~') {
+		end++;
+	}
+	if (end < len && line[start] == '/' &&
+		(line[end] == ' ' || line[end] == '\t' || line[end] == '\n')) {
+		memcpy(ret_path, line + start, end - start);
+		ret_path[end - start] = '\0';
+	}
+}
+
 static bool ends_like_archive(const char *name, size_t len, bool in_any_case)
 {
 	static const char *const endings[] = {".tar", ".tar.gz", ".tgz", ".tar.xz", ".txz",

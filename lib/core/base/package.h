@@ -46,6 +46,10 @@ enum blx__package_kind blx__package_kind_of(const void *head, size_t len);
  * found. */
 bool blx__package_has_dos_interpreter(const void *head, size_t len);
 
+/* Writes the absolute path after the "#!" of a script. Empty: there is none in printable ASCII. */
+#define BLX__INTERPRETER_SIZE 256
+void blx__package_interpreter(const void *head, size_t len, char ret_path[BLX__INTERPRETER_SIZE]);
+
 /* Returns whether a file with this name is its own package. The checksums of definitions depend on
  * this, so it never changes. */
 bool blx__package_is_archive(const char *name);

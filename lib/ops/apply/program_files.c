@@ -155,6 +155,30 @@ enum program_file blx__program_file_find(const struct program_files *files, cons
 						 : PROGRAM_FILE_ABSENT;
 }
 
+void blx__program_file_interpreter(const struct program_files *files, const char *path,
+	char ret_interpreter[BLX__INTERPRETER_SIZE])
+{
+	char whole[PATH_MAX + BLX__PACKAGE_PATH_SIZE];
+	char clean[BLX__PACKAGE_PATH_SIZE];
+	char head[BLX__PACKAGE_HEAD_SIZE];
+
+	ret_interpreter[0] = '\0';
+	if (blx__package_clean_path(path, clean, NULL) != 0) {
+		return;
+	}
+	if (files->form == PROGRAM_ARCHIVE) {
+		const struct blx__listed *found = blx__listing_find(&files->listing, NULL, clean);
+
+		(void)snprintf(ret_interpreter, BLX__INTERPRETER_SIZE, "%s",
+			found != NULL && found->interpreter != NULL ? found->interpreter : "");
+		return;
+	}
+	(void)snprintf(whole, sizeof whole, "%s/%s", files->source, clean);
+	blx__package_interpreter(head,
+		read_head(files->form == PROGRAM_SINGLE ? files->source : whole, head),
+		ret_interpreter);
+}
+
 const char *blx__program_file_find_folder(const struct program_files *files, const char *path)
 {
 	for (const struct blx__listed *top = files->listing.newest; top != NULL; top = top->older) {

@@ -34,6 +34,10 @@ void blx__program_files_destroy(struct program_files *list);
 /* path is relative to the top of the program. */
 enum program_file blx__program_file_find(const struct program_files *files, const char *path);
 
+/* Writes the interpreter of the script at that path, as blx__package_interpreter() does. */
+void blx__program_file_interpreter(const struct program_files *files, const char *path,
+	char ret_interpreter[BLX__INTERPRETER_SIZE]);
+
 /* Returns a directory at the top of an archive that has the path, as "npm pack" makes. NULL: none.
  */
 const char *blx__program_file_find_folder(const struct program_files *files, const char *path);

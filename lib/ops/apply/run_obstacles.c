@@ -5,6 +5,7 @@
 
 #include "core/base/error.h"
 #include "ops/apply/files.h"
+#include "ops/apply/program_files.h"
 #include "ops/apply/reloads.h"
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
@@ -70,6 +71,28 @@ static int add_step(const struct step *step, json_t *question)
 		       : 0;
 }
 
+/* No host has the program before the run, so only its source tells what a script needs. */
+static int add_interpreter(
+	const struct run *run, const char *name, const json_t *definition, json_t *question)
+{
+	const char *sha256 = blx__field_string(json_object_get(definition, "program"), "sha256");
+	const char *command =
+		json_string_value(json_array_get(json_object_get(definition, "command"), 0));
+	char interpreter[BLX__INTERPRETER_SIZE] = "";
+
+	for (const struct program_files *files = run->desired->programs;
+		files != NULL && command != NULL && command[0] != '/'; files = files->next) {
+		if (blx__field_is(json_object_get(run->desired->packages, files->source), "sha256",
+			    sha256)) {
+			blx__program_file_interpreter(files, command, interpreter);
+		}
+	}
+	return interpreter[0] != '\0'
+		       ? json_object_set_new(json_object_get(question, "interpreters"), name,
+				 json_string(interpreter))
+		       : 0;
+}
+
 static int add_section(const struct run *run, size_t section, json_t *question)
 {
 	const char *name;
@@ -79,9 +102,11 @@ static int add_section(const struct run *run, size_t section, json_t *question)
 	json_object_foreach(run->desired->entries[section], name, entry)
 	{
 		bool changes = blx__plan_find(&run->plan, section, name) < run->plan.count;
+		json_t *definition = definition_of(run, section, name);
 
-		rv |= json_object_set_new(json_object_get(question, changes ? "services" : "kept"),
-			name, definition_of(run, section, name));
+		rv |= changes ? add_interpreter(run, name, definition, question) : 0;
+		rv |= json_object_set_new(
+			json_object_get(question, changes ? "services" : "kept"), name, definition);
 	}
 	return rv;
 }
@@ -89,8 +114,8 @@ static int add_section(const struct run *run, size_t section, json_t *question)
 /* An entry may take the name of what the plan prunes in another section. NULL: see error. */
 static json_t *ask(const struct run *run, blx_error *error)
 {
-	json_t *question =
-		json_pack("{s:{}, s:{}, s:{}, s:{}}", "services", "kept", "files", "nodes");
+	json_t *question = json_pack("{s:{}, s:{}, s:{}, s:{}, s:{}}", "services", "kept", "files",
+		"nodes", "interpreters");
 	json_t *answer = NULL;
 	char *reply = NULL;
 	char *text;

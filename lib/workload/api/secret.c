@@ -10,6 +10,7 @@
 #include "store/kv/path.h"
 #include "store/record/input/kept.h"
 #include "store/record/input/secret.h"
+#include "store/record/service/unit_strings.h"
 
 #include <blixard/txn.h>
 #include <stdio.h>
@@ -126,6 +127,21 @@ static int commit_sealed(const struct sealing *sealing, const char *text, blx_er
 	return rv;
 }
 
+/* Notes whether a host would refuse the value as a variable. BLX_ENOMEM. */
+static int note_binary(struct blx__secret *secret, const void *value, size_t len)
+{
+	char *string = blx__calloc(1, len + 1);
+
+	if (string == NULL) {
+		return BLX_ENOMEM;
+	}
+	memcpy(string, value, len);
+	secret->is_binary = strlen(string) != len || blx__unit_string_check("", string, NULL) != 0;
+	blx__wipe(string, len);
+	blx__free(string);
+	return 0;
+}
+
 /* BLX_ECONFLICT: the record or the key has changed. */
 static int write_sealed(struct sealing *sealing, const void *value, size_t len, blx_error *error)
 {
@@ -145,7 +161,9 @@ static int write_sealed(struct sealing *sealing, const void *value, size_t len, 
 						  "use-key\"");
 	}
 	memcpy(secret->key, sealing->key.public, sizeof secret->key);
-	text = blx__record_encode(&blx__secret_record, secret, NULL);
+	text = note_binary(secret, value, len) == 0
+		       ? blx__record_encode(&blx__secret_record, secret, NULL)
+		       : NULL;
 	if (text == NULL) {
 		return no_memory(error);
 	}

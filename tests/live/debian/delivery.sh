@@ -46,6 +46,18 @@ host_on 1 --timeout 60s cluster remove n3 >/dev/null
 release 1 'exec sleep infinity'
 until_true 60 apply --dry-run # the cluster version rises
 expect 0 "would send $dir/app.tar.gz" apply --dry-run
+
+# A dry run finds the missing interpreter of a script that no host has yet.
+mkdir "$dir/odd"
+echo '#! /usr/bin/nosuch -x' >"$dir/odd/serve"
+chmod +x "$dir/odd/serve"
+tar -C "$dir/odd" -czf "$dir/odd.tar.gz" .
+names_interpreter() { [[ $(host_on 1 apply "$dir/odd.yaml" --dry-run 2>&1) == *"/usr/bin/nosuch does not exist; the #!"* ]]; }
+for path in odd odd/serve odd.tar.gz; do
+	echo "services: {one: {wanted: running, program: {path: $path}, command: [./serve]}}" >"$dir/odd.yaml"
+	until_true 60 names_interpreter
+done
+
 expect 0 "the program of app, report is on n1, n2" apply --wait
 for i in 1 2; do runs "$i" 1 || fail "host $i does not run version 1"; done
 apply -o json | jq -e '.changes == [] and (.programs[0].sent | not)' >/dev/null || fail "a second apply does something"

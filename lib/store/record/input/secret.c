@@ -2,6 +2,7 @@
 #include "store/record/input/secret.h"
 
 #include "core/base/base64.h"
+#include "core/base/format.h"
 #include "core/base/mem.h"
 #include "store/kv/path.h"
 #include "store/record/table/label.h"
@@ -22,6 +23,11 @@ static const struct blx__field fields[] = {
 	FIELD(updated_at, TIME, ),
 	FIELD(key, TEXT, ),
 	FIELD(sealed, TEXT, ),
+	{.name = "is_binary",
+		.type = BLX__FIELD_BOOL,
+		.at = offsetof(struct blx__secret, is_binary),
+		.size = sizeof(int),
+		.since = BLX__FORMAT_PRIVILEGES},
 };
 
 const struct blx__record blx__secret_record = {.what = "a secret",

@@ -27,6 +27,7 @@ struct blx__secret {
 	int64_t updated_at;
 	char key[BLX__SECRET_KEY_SIZE];
 	char sealed[BLX__SECRET_SEALED_SIZE];
+	int is_binary; /* the value cannot be a variable. Earlier clients do not set it */
 	char *extra;
 };
 

@@ -174,7 +174,10 @@ static void add_fault(
 
 	if (fault != BLX__UNIT_FAULT_NONE && !(fault == BLX__UNIT_FAULT_FORBIDDEN && is_unlisted)) {
 		add_lack(inquiry, subject, node,
-			blx__obstacle_create(subject->name, "host", "%s", text));
+			blx__obstacle_create(subject->name, "host", "%s%s", text,
+				subject->is_script && fault == BLX__UNIT_FAULT_NO_PROGRAM
+					? "; the #! of the command names it as its interpreter"
+					: ""));
 	}
 }
 

@@ -38,10 +38,11 @@ struct subject {
 	const char *target;        /* the node of a move; NULL: none */
 	char owner[BLX_NAME_SIZE]; /* that runs it, or has the data to move; empty: none */
 
-	size_t nodes_needed;            /* SIZE_MAX: each allowed node */
-	bool lacks_names;               /* a constraint names what does not exist */
-	bool lacks_ports;               /* ports.c has named that */
-	bool is_unchecked;              /* a host has not been asked about the run */
+	size_t nodes_needed; /* SIZE_MAX: each allowed node */
+	bool lacks_names;    /* a constraint names what does not exist */
+	bool lacks_ports;    /* ports.c has named that */
+	bool is_unchecked;   /* a host has not been asked about the run */
+	bool is_script;      /* the program of the run is the interpreter of its command */
 	struct blx__preflight_run *run; /* for the hosts to check; NULL: none */
 	json_t *keys;                   /* by public key: a secret that needs it; may be NULL */
 	uint8_t *standings;             /* for each node of the model; NULL: not judged */

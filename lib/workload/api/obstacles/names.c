@@ -7,6 +7,7 @@
 #include "client/kit/status.h"
 #include "core/os/cancel.h"
 #include "store/record/input/delivery.h"
+#include "store/record/input/inputs.h"
 
 /* Returns the definition that has the name after the changes, like blx__subject_load(). */
 static json_t *definition_of(struct inquiry *inquiry, const char *name, bool *ret_is_known)
@@ -156,7 +157,24 @@ static size_t judge_secret(struct inquiry *inquiry, struct subject *subject, con
 	return (size_t)json_integer_value(json_object_get(value, "size"));
 }
 
-/* Likewise. The version of a deployment keeps its files. */
+/* Only the client that has put a secret has seen its value. A deployment keeps the former one. */
+static void judge_variable(struct inquiry *inquiry, const struct subject *subject,
+	const char *variable, const char *secret)
+{
+	const json_t *value = blx__inquiry_get(inquiry, "/:secrets/", secret);
+
+	if (json_is_true(json_object_get(json_object_get(value, "record"), "is_binary")) &&
+		!(subject->is_kept && blx__definition_has_copies(subject->definition))) {
+		blx__inquiry_add(inquiry,
+			blx__obstacle_create(subject->name, "variable",
+				"it cannot start: the secret %s cannot be the variable %s, because "
+				"it is not UTF-8 text; encode it, or read it as a file",
+				secret, variable),
+			NULL, NULL);
+	}
+}
+
+/* Returns the size. The version of a deployment keeps its files. */
 static size_t judge_file(struct inquiry *inquiry, const struct subject *subject, const char *path)
 {
 	const json_t *given = json_object_get(json_object_get(inquiry->question, "files"), path);
@@ -183,6 +201,9 @@ void blx__obstacles_of_inputs(struct inquiry *inquiry, struct subject *subject)
 	}
 	BLX__DICT_FOREACH (name, inquiry->service->secrets) {
 		size += judge_secret(inquiry, subject, blx__dict_value(name));
+		if (blx__secret_is_variable(inquiry->service, name)) {
+			judge_variable(inquiry, subject, name, blx__dict_value(name));
+		}
 	}
 	BLX__DICT_FOREACH (name, inquiry->service->files) {
 		size += judge_file(inquiry, subject, blx__dict_value(name));

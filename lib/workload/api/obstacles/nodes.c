@@ -208,6 +208,21 @@ static void trial_node(struct trial *trial, size_t index)
 	}
 }
 
+/* A host cannot look into a program that it has yet to get, but it can check an absolute path. */
+static void take_interpreter(const struct inquiry *inquiry, struct subject *subject)
+{
+	const char *path =
+		blx__string_at(json_object_get(inquiry->question, "interpreters"), subject->name);
+	struct blx__preflight_run *run = subject->run;
+
+	subject->is_script =
+		run->sha256[0] != '\0' && path[0] == '/' && strlen(path) < sizeof run->program;
+	if (subject->is_script) {
+		memset(run->program, 0, sizeof run->program);
+		memcpy(run->program, path, strlen(path));
+	}
+}
+
 void blx__obstacles_of_nodes(struct inquiry *inquiry, struct subject *subject)
 {
 	const struct blx__service *service = inquiry->service;
@@ -231,6 +246,7 @@ void blx__obstacles_of_nodes(struct inquiry *inquiry, struct subject *subject)
 	}
 	if (subject->run != NULL) {
 		blx__preflight_run_of(subject->name, service, subject->run);
+		take_interpreter(inquiry, subject);
 	}
 	blx__inquiry_note(
 		inquiry, trial.plan == NULL || subject->standings == NULL ? BLX_ENOMEM : 0);

@@ -15,7 +15,8 @@
 
 static bool is_valid(json_t *question)
 {
-	static const char *const keys[] = {"services", "kept", "files", "moves", "nodes", "waits"};
+	static const char *const keys[] = {
+		"services", "kept", "files", "moves", "nodes", "waits", "interpreters"};
 	size_t known = blx__string_is(question, "kept", "all");
 
 	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
