@@ -4,9 +4,11 @@
 runs anything here; tests/live/debian/releases.sh has the hosts."""
 import base64
 import concurrent.futures
+import contextlib
 import json
 import pathlib
 import re
+import socket
 import subprocess
 import unittest
 
@@ -399,6 +401,32 @@ class Teams(Releasing):
         result = self.apply({"services": {"b-web": {"cpu": 2}}}, *self.tuner)
         self.assertEqual((result["applied"], "release" in result, self.numbers()), (True, False, [1]))
         self.assertIn("make no release", str(result["problems"]))
+
+
+class Cost(Releasing):
+    def test_the_list_reads_the_deployments_once(self):
+        self.apply(site("v1"))
+        asked = bytearray()
+
+        def pump(source, sink, seen):
+            with contextlib.suppress(ConnectionError):
+                while data := source.recv(1 << 20):
+                    seen += data
+                    sink.sendall(data)
+            sink.shutdown(socket.SHUT_WR)
+
+        with socket.socket(socket.AF_UNIX) as relay, socket.socket(socket.AF_UNIX) as member, \
+                concurrent.futures.ThreadPoolExecutor() as pool:
+            relay.bind(str(self.dir / "relay"))
+            relay.listen()
+            relay.settimeout(60)
+            member.connect(self.env["BLIXARD_SOCKET"])
+            numbers = pool.submit(self.numbers, "--socket", self.dir / "relay")
+            with relay.accept()[0] as client:
+                back = pool.submit(pump, member, client, bytearray())
+                pump(client, member, asked)
+                back.result()
+        self.assertEqual((numbers.result(), asked.count(b":deployments")), ([1], 1))
 
 
 class NewCluster(WithMember):

@@ -277,6 +277,21 @@ static bool latest_changes(const struct releases *releases, size_t section)
 	return false;
 }
 
+bool blx__releases_may_fail_in(const struct releases *releases, size_t section)
+{
+	return blx__section_rolls_back(section) &&
+	       (latest_changes(releases, section) ||
+		       (section != SECTION_JOBS && latest_changes(releases, SECTION_FILES)));
+}
+
+bool blx__deployment_fails_latest(
+	const struct releases *releases, const char *name, const json_t *record)
+{
+	return deployment_find_failed(releases, name, record, false) ==
+	       blx__releases_latest(releases);
+}
+
+/* Of a service or a job. */
 static bool entry_fails_latest(
 	const struct releases *releases, size_t section, const blx_list_entry *entry)
 {
@@ -287,11 +302,9 @@ static bool entry_fails_latest(
 	const json_t *change = last_change(releases, section, entry->name, &number);
 	int64_t failed = 0;
 
-	if (section == SECTION_DEPLOYMENTS) {
-		failed = deployment_find_failed(releases, entry->name, record, false);
-	} else if (section == SECTION_JOBS ? job_is_failing(record, change)
-					   : blx__field_is(record, "copy_of", "") &&
-						     service_has_failed(record, change)) {
+	if (section == SECTION_JOBS ? job_is_failing(record, change)
+				    : blx__field_is(record, "copy_of", "") &&
+					      service_has_failed(record, change)) {
 		failed = find_culprit(
 			NULL, releases, section, entry->name, json_object_get(record, "files"));
 	}
@@ -302,13 +315,11 @@ static bool entry_fails_latest(
 int blx__releases_read_failure(const struct releases *releases, blx_client *client,
 	const blx_list_opts *opts, bool *ret_has_failed, blx_error *error)
 {
-	bool has_files = latest_changes(releases, SECTION_FILES);
 	bool has_failed = false;
 	int rv = 0;
 
 	for (size_t i = SECTION_SERVICES; rv == 0 && i < SECTIONS; i++) {
-		bool is_needed = blx__section_rolls_back(i) &&
-				 (latest_changes(releases, i) || (has_files && i != SECTION_JOBS));
+		bool is_needed = i != SECTION_DEPLOYMENTS && blx__releases_may_fail_in(releases, i);
 		struct pager pager = {
 			.client = client, .dir = blx__apply_sections[i].directory, .opts = *opts};
 

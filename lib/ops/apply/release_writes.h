@@ -20,10 +20,17 @@ json_t *blx__release_writes(const struct plan *plan, const struct releases *rele
  * held back, a job has only failed, or the release is incomplete. 0: there is none. */
 int64_t blx__release_find_failed(const struct plan *plan, const struct releases *releases);
 
-/* Sets whether the latest release has failed for certain. Unlike above, what still starts or rolls
- * out has not. An entry that the client may not read counts as sound. */
+/* Sets whether the latest release has failed for certain in a service or a job. Unlike above, what
+ * still starts or rolls out has not. An entry that the client may not read counts as sound. */
 int blx__releases_read_failure(const struct releases *releases, blx_client *client,
 	const blx_list_opts *opts, bool *ret_has_failed, blx_error *error);
+
+/* Returns whether an entry of that section can have failed the latest release at all. */
+bool blx__releases_may_fail_in(const struct releases *releases, size_t section);
+
+/* Returns whether the latest release has failed for certain in that deployment. */
+bool blx__deployment_fails_latest(
+	const struct releases *releases, const char *name, const json_t *record);
 
 /* Returns whether the files have a stored service, deployment or job, or the plan changes it. Of
  * a service or a deployment, a change of its file counts too. */

@@ -112,20 +112,29 @@ static int releases_read_side(
 	return blx__pager_finish(&pager, rv);
 }
 
-static void releases_keep(struct releases *releases, int64_t number)
+/* Notes one change of a release. */
+static void releases_keep(struct releases *releases, int64_t number, bool is_incomplete)
 {
 	size_t at = 0;
+	size_t older;
 
 	while (at < releases->kept && releases->numbers[at] > number) {
 		at++;
 	}
-	if (at == BLX_RELEASES_KEPT || (at < releases->kept && releases->numbers[at] == number)) {
+	if (at == BLX_RELEASES_KEPT) {
+		return;
+	}
+	if (at < releases->kept && releases->numbers[at] == number) {
+		releases->is_incomplete[at] |= is_incomplete;
 		return;
 	}
 	releases->kept += releases->kept < BLX_RELEASES_KEPT;
-	memmove(&releases->numbers[at + 1], &releases->numbers[at],
-		(releases->kept - at - 1) * sizeof number);
+	older = releases->kept - at - 1;
+	memmove(&releases->numbers[at + 1], &releases->numbers[at], older * sizeof number);
+	memmove(&releases->is_incomplete[at + 1], &releases->is_incomplete[at],
+		older * sizeof is_incomplete);
 	releases->numbers[at] = number;
+	releases->is_incomplete[at] = is_incomplete;
 }
 
 /* A number beyond the count is forged, or is left of another cluster. */
@@ -143,29 +152,13 @@ static void releases_find_kept(struct releases *releases)
 			json_object_foreach(history, text, sides)
 			{
 				int64_t number = strtoll(text, NULL, 10);
+				json_t *change = json_object_get(sides, side_names[SIDE_CHANGE]);
 
-				if (number <= releases->count &&
-					json_object_get(sides, side_names[SIDE_CHANGE]) != NULL) {
-					releases_keep(releases, number);
+				if (number <= releases->count && change != NULL) {
+					releases_keep(releases, number,
+						json_is_true(
+							json_object_get(change, "incomplete")));
 				}
-			}
-		}
-	}
-}
-
-static void releases_find_incomplete(struct releases *releases)
-{
-	for (size_t i = 0; i < SECTIONS; i++) {
-		const char *name;
-		json_t *history;
-
-		json_object_foreach(releases->entries[i], name, history)
-		{
-			for (size_t k = 0; k < releases->kept; k++) {
-				releases->is_incomplete[k] |= json_is_true(
-					json_object_get(blx__release_side(history,
-								releases->numbers[k], SIDE_CHANGE),
-						"incomplete"));
 			}
 		}
 	}
@@ -214,7 +207,6 @@ int blx__releases_read(struct releases *releases, blx_client *client, const blx_
 		rv = releases_read_count(releases, client, opts, error);
 	}
 	releases_find_kept(releases);
-	releases_find_incomplete(releases);
 	return rv;
 }
 

@@ -298,24 +298,31 @@ static bool files_keep_user(const struct releases *releases, const char *name, u
 	return has;
 }
 
-/* Sets the versions of each deployment that a release has changed, or whose file it has changed. */
-static int deployments_read(
-	json_t *deployments, const struct releases *releases, struct pager *pager, blx_error *error)
+/* Sets the versions of each deployment that a release has changed, or whose file it has changed.
+ * Sets *has_latest_failed if one has failed the latest release. */
+static int deployments_read(json_t *deployments, const struct releases *releases,
+	struct pager *pager, bool *has_latest_failed, blx_error *error)
 {
 	bool is_needed = releases->entries[SECTION_DEPLOYMENTS] != NULL;
 	bool has_users = files_keep_user(releases, NULL, 0);
+	bool may_fail =
+		!*has_latest_failed && blx__releases_may_fail_in(releases, SECTION_DEPLOYMENTS);
 	int rv = 0;
 
-	while (rv == 0 && (is_needed || has_users) && blx__pager_next(pager, error)) {
+	while (rv == 0 && (is_needed || has_users || may_fail) && blx__pager_next(pager, error)) {
 		const blx_list_entry *entry = &pager->entry;
 		json_t *history =
 			json_object_get(releases->entries[SECTION_DEPLOYMENTS], entry->name);
-		bool is_user = files_keep_user(releases, entry->name, entry->create_revision);
-		json_t *record = history != NULL || is_user
+		bool is_shown = files_keep_user(releases, entry->name, entry->create_revision) ||
+				history != NULL;
+		json_t *record = is_shown || may_fail
 					 ? json_loadb(entry->value, entry->value_len, 0, NULL)
 					 : NULL;
-		json_t *versions = json_object_get(record, "versions");
+		json_t *versions = is_shown ? json_object_get(record, "versions") : NULL;
 
+		if (may_fail && blx__deployment_fails_latest(releases, entry->name, record)) {
+			*has_latest_failed = true;
+		}
 		history_drop_before(releases, history, entry->create_revision);
 		if (versions != NULL && json_object_set(deployments, entry->name, versions) != 0) {
 			rv = blx__error_set(error, BLX_ENOMEM, "list releases: out of memory");
@@ -347,7 +354,8 @@ int blx__releases_list(
 	rv = rv != 0 ? rv
 		     : blx__releases_read_failure(
 			       &releases, client, &pager.opts, &has_latest_failed, error);
-	rv = rv != 0 ? rv : deployments_read(deployments, &releases, &pager, error);
+	rv = rv != 0 ? rv
+		     : deployments_read(deployments, &releases, &pager, &has_latest_failed, error);
 	root = rv == 0 ? releases_shown(&releases, deployments, has_latest_failed) : NULL;
 	text = blx__json_text_result(root);
 	json_decref(root);
