@@ -120,10 +120,11 @@ static blx_node *run(blx_node *node)
 	return node;
 }
 
-/* The member checks its directory once a second, and a write after a loss would fail. */
+/* A write would fail if the member took its directory for lost. */
 static void work(blx_node *node)
 {
 	fill(node);
+	/* The member checks its directory once a second, and nothing shows a check that passes. */
 	usleep(1500000);
 	fill(node);
 	blx_node_free(node);
@@ -303,7 +304,7 @@ static void start_without_wait_and_drop(void)
 	OK(blx_node_start(node, &last_error));
 	while (access(waits_for_first_file ? "d/key.pem" : "d/LOCK", F_OK) != 0) {
 		OK(blx_node_failure(node, &last_error));
-		usleep(50);
+		usleep(50); /* between two polls; short, to drop root while the start goes on */
 	}
 	become(NOBODY);
 	OK(blx_node_ready_wait(node, 60000, &last_error));

@@ -111,7 +111,7 @@ static void on_lost(void *data)
 
 	round->is_calling = true;
 	CHECK(round->calls++ == 0);
-	(void)usleep(500);
+	(void)usleep(500); /* so that blx_lock_free() may come during the call */
 	round->is_calling = false;
 }
 
@@ -123,7 +123,7 @@ static void on_change(int code, const blx_error *error, void *data)
 	if (round->frees_itself) {
 		blx_lock_free(round->lock);
 	}
-	(void)usleep(200);
+	(void)usleep(200); /* likewise */
 	round->is_calling = false;
 	round->calls++;
 }
@@ -155,6 +155,7 @@ static void run_round(blx_client *client, const char *name, int number)
 		await_call(round);
 	}
 	if (!round->frees_itself) {
+		/* Each round frees the lock at another phase of the callback. */
 		(void)usleep((unsigned)(number * 397 % 1500));
 		blx_lock_free(round->lock);
 	}
