@@ -3,7 +3,7 @@
 # libFuzzer, which needs clang and -Dfuzz=true; see scripts/fuzz.
 fuzz_names = ['agentd', 'allow', 'applyfile', 'calendar', 'template',
   'checkpoint', 'clifile', 'command', 'conn', 'handover', 'hello', 'json', 'keys', 'ledger', 'manifest', 'package',
-  'path', 'record', 'related',
+  'path', 'record', 'related', 'reports',
   'region', 'request', 'rights', 'rule', 'runner', 'setting', 'shard', 'snapshot', 'sql', 'stamp',
   'text', 'token', 'txnfile', 'value', 'wal', 'watermark', 'wire']
 fuzz_sources = files('fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/scarce.c',

@@ -24,6 +24,7 @@ extern const struct fuzz_target fuzz_path;       /* paths, patterns, names and a
 extern const struct fuzz_target fuzz_record;     /* records below "/:" */
 extern const struct fuzz_target fuzz_region;     /* what a follower cluster asks and gets */
 extern const struct fuzz_target fuzz_related;    /* the exchange between related clusters */
+extern const struct fuzz_target fuzz_reports;    /* of members, on their disks and links */
 extern const struct fuzz_target fuzz_request;    /* requests and answers */
 extern const struct fuzz_target fuzz_rights;     /* decisions by access rules */
 extern const struct fuzz_target fuzz_rule;       /* changes of records by clients */
