@@ -123,6 +123,11 @@ in
       serviceConfig.ExecStartPre = [ "${cfg.package}/sbin/blixard-helper check" ];
       # Most runners' scripts return before the guest has shut down, which kills it.
       serviceConfig.ExecStop = lib.mkForce "${cfg.package}/sbin/blixard-helper stop";
+      # systemd skips ExecStop= until the guest is ready. "run" turns this signal into a shutdown.
+      serviceConfig.ExecStart =
+        lib.mkForce "${cfg.package}/sbin/blixard-helper run ${config.microvm.stateDir}/%i/current/bin/microvm-run";
+      serviceConfig.KillSignal = "SIGPWR";
+      serviceConfig.SuccessExitStatus = "SIGPWR";
     };
     # A guest outlives the generation of the host that has its runner.
     systemd.tmpfiles.rules = map

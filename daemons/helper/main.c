@@ -60,6 +60,7 @@ static int print_help(FILE *to, int code)
 {
 	(void)fputs("usage: blixard-helper MODE [--dir DIR] [--request JSON]\n"
 		    "       blixard-helper check|up|virtiofsd|stop|down\n"
+		    "       blixard-helper run PROGRAM [ARG...]\n"
 		    "Serves one request of the blixard member on standard input and output.\n\n",
 		to);
 	for (size_t i = 0; i < MODES_COUNT; i++) {
@@ -68,6 +69,7 @@ static int print_help(FILE *to, int code)
 	(void)fputs(
 		"up and down make and remove the devices of the microVM in the working directory.\n"
 		"virtiofsd serves its shares. stop shuts its guest down, and waits for $MAINPID.\n"
+		"run executes its runner, and shuts its guest down at SIGPWR.\n"
 		"check fails unless it has the disks with which the cluster has started it.\n"
 		"See blixard-helper(8).\n",
 		to);
@@ -105,6 +107,9 @@ int main(int argc, char **argv)
 		if (strcmp(argv[1], steps[i].name) == 0) {
 			return steps[i].run();
 		}
+	}
+	if (argc > 2 && strcmp(argv[1], "run") == 0) {
+		return stop_wrap_runner(argv + 2);
 	}
 	if (argc > 2 && strcmp(argv[1], "rsh") == 0) {
 		return rsync_rsh();

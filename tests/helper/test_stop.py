@@ -79,12 +79,17 @@ class ExecStop(WithGuest):
         guest = self.spawn("sleep", "600")
         self.with_script(None, **self.OTHER)
         self.assertIn("cannot be asked to shut down", self.stop(guest).communicate()[1])
+        self.assertEqual(guest.poll(), -signal.SIGTERM)
 
         self.with_script("#!/bin/sh\necho >>asked\n", **self.OTHER)
-        stop = self.stop(guest)
-        until(lambda: (self.vm / "asked").exists() and (self.vm / "asked").read_text() == "\n\n")
-        stop.terminate()
-        self.assertIn("not shut down in time", stop.communicate()[1])
+        for kill_signal in signal.SIGPWR, signal.SIGTERM:
+            (self.vm / "asked").write_text("")
+            guest = self.spawn("sleep", "600")
+            stop = self.stop(guest)
+            until(lambda: (self.vm / "asked").read_text() == "\n\n")
+            stop.send_signal(kill_signal)
+            self.assertIn("not shut down in time", stop.communicate()[1])
+            self.assertEqual(guest.wait(), -signal.SIGKILL)
 
     def test_asks_no_guest_that_has_ended(self):
         self.with_script("#!/bin/sh\necho asked\n")

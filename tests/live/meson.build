@@ -129,10 +129,12 @@ foreach name, suite : {'data_check': ['live', 'all'], 'data_copy': 'live', 'appl
       'BLIXARD_HELPER': helper_exe.full_path()},
     depends: [blixard_exe, agentd_exe, helper_exe])
 endforeach
-test('live-vm_abilities', find_program('vm_abilities.sh'), suite: 'live', timeout: 240,
-  env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(),
-    'BLIXARD_HELPER': helper_exe.full_path()},
-  depends: [blixard_exe, agentd_exe, helper_exe])
+foreach name : ['vm_abilities', 'vm_unready']
+  test('live-' + name, find_program(name + '.sh'), suite: 'live', timeout: 240,
+    env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(),
+      'BLIXARD_HELPER': helper_exe.full_path()},
+    depends: [blixard_exe, agentd_exe, helper_exe])
+endforeach
 test('live-inputs', find_program('inputs.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
   depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 240)

@@ -66,6 +66,11 @@ class Host(unittest.TestCase):
         self.assertEqual(self.host("systemd/services/microvm@/serviceConfig/ExecStop", microvms={"enable": True}),
                          {"forced": "/blixard/sbin/blixard-helper stop"})
 
+    def test_a_guest_that_is_not_ready_is_shut_down_at_the_kill_signal(self):
+        service = self.host("systemd/services/microvm@/serviceConfig", microvms={"enable": True})
+        self.assertEqual((service["ExecStart"], service["KillSignal"]),
+                         ({"forced": "/blixard/sbin/blixard-helper run /vms/%i/current/bin/microvm-run"}, "SIGPWR"))
+
     def test_the_firewall_lets_migrations_in(self):
         ranges = "networking/firewall/allowedTCPPortRanges"
         both = {"openFirewall": True, "microvms": {"enable": True}}

@@ -90,7 +90,7 @@ static bool has_manager(const char *dir)
 	return access(path, F_OK) == 0;
 }
 
-bool blx__cgroup_manager_dir(
+bool blx__cgroup_unit_dir(
 	const char *text, const char *mount, const char *unit, char ret_dir[PATH_MAX])
 {
 	/* Where systemd mounts the hierarchy by which it tracks processes: v2, hybrid, v1. */
@@ -101,13 +101,22 @@ bool blx__cgroup_manager_dir(
 	for (i = 0; i < sizeof layouts / sizeof layouts[0]; i++) {
 		if (own_dir(text, layouts[i][0], mount, layouts[i][1], ret_dir) &&
 			strcmp(strrchr(ret_dir, '/') + 1, unit) == 0) {
-			do {
-				*strrchr(ret_dir, '/') = '\0';
-			} while (ends_with(ret_dir, ".slice") && !has_manager(ret_dir));
 			return true;
 		}
 	}
 	return false;
+}
+
+bool blx__cgroup_manager_dir(
+	const char *text, const char *mount, const char *unit, char ret_dir[PATH_MAX])
+{
+	if (!blx__cgroup_unit_dir(text, mount, unit, ret_dir)) {
+		return false;
+	}
+	do {
+		*strrchr(ret_dir, '/') = '\0';
+	} while (ends_with(ret_dir, ".slice") && !has_manager(ret_dir));
+	return true;
 }
 
 struct services {

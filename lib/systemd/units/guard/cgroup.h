@@ -10,9 +10,11 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* Finds the directory that contains the slices of a manager. text is /proc/self/cgroup of a process
- * of that manager's unit, and mount is "/sys/fs/cgroup". Returns false if the process is not in
- * that unit. */
+/* These find the directory of a unit, and the directory with the slices of its manager. text is
+ * /proc/self/cgroup of a process, and mount is "/sys/fs/cgroup". They return false if the process
+ * is not in that unit. */
+bool blx__cgroup_unit_dir(
+	const char *text, const char *mount, const char *unit, char ret_dir[PATH_MAX]);
 bool blx__cgroup_manager_dir(
 	const char *text, const char *mount, const char *unit, char ret_dir[PATH_MAX]);
 
