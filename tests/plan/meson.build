@@ -84,6 +84,7 @@ foreach name : [
     'foreign-key', 'own-keys', 'maintenance-after', 'two-reasons',
     'service', 'shutdown', 'shutdown-pinned', 'stale-status',
     'vm', 'vm-check', 'vm-order', 'vm-copies', 'vm-copy-reason', 'vm-rollout', 'vm-new-runner', 'vm-after-job',
+    'vm-after-job-live', 'vm-after-job-migration',
     'vm-reservation', 'vm-disks', 'vm-forged',
     'vm-late-start', 'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again',
     'vm-live-lost', 'vm-paused', 'vm-live-impossible', 'vm-broken-target', 'vm-broken-target-cold', 'vm-kvm',

@@ -33,6 +33,7 @@
 #include "workload/leader/decide/place/moved_from.h"
 #include "workload/leader/decide/deciders.h"
 #include "migration/scheduler/migrate_step.h"
+#include "migration/scheduler/target.h"
 #include "workload/leader/decide/vm/live.h"
 #include "placement/model.h"
 #include "store/record/table/names.h"
@@ -143,7 +144,12 @@ static void leave_source(struct blx__migration_step *step)
 		blx__migration_drop(step);
 		return;
 	}
-	if (!fits) {
+	if (step->service->vm && step->hand.service->awaits_job && !is_live(step)) {
+		/* Unlike a service, a VM has no former definition that the target could start. */
+		blx__migration_set_error(step, BLX_REASON_REFUSED,
+			BLX__TEXT_MIGRATION_FAILED ": " BLX__TARGET_HELD_BACK);
+		blx__migration_end(step);
+	} else if (!fits) {
 		blx__migration_set_error(step, BLX_REASON_REFUSED,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT "%s", why.text);
 		blx__migration_end(step);

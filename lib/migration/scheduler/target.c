@@ -87,6 +87,8 @@ static enum admission admission_of(
 	const struct blx__service *service = hand->service;
 	const blx_place_model *model = blx__scene_model(hand->scene);
 	const struct blx__plan_node *node = model != NULL ? blx__model_node(model, name) : NULL;
+	enum admission without_boot =
+		was_cold(hand->scene, hand->name, name) ? ADMITS_NONE : ADMITS_LIVE;
 
 	if (node != NULL &&
 		blx__vm_fit(blx__vm_needs_of(service), node->for_vms) == BLX__VM_LOSES_KVM) {
@@ -104,8 +106,13 @@ static enum admission admission_of(
 				"\"blixard vm migrate --to %.20s\". The failure: %.100s",
 				name, name, service->failed_nodes[i].detail);
 			blx__text_cut_whole(ret_caveat);
-			return was_cold(hand->scene, hand->name, name) ? ADMITS_NONE : ADMITS_LIVE;
+			return without_boot;
 		}
+	}
+	if (service->awaits_job) {
+		(void)snprintf(ret_caveat, BLX__DETAIL_MAX,
+			"keeps running, because " BLX__TARGET_HELD_BACK);
+		return without_boot;
 	}
 	return ADMITS_ANY;
 }

@@ -257,7 +257,8 @@ static void follow_job(struct blx__agent_entry *entry, const struct blx__tree *t
 	}
 }
 
-/* A VM has no former definition, so nothing holds back its migration. */
+/* While a job holds a VM back, the leader begins no migration that boots it. One that has begun
+ * goes on. */
 void blx__agent_order_observe_jobs(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view)
 {
