@@ -164,6 +164,13 @@ static struct candidate *next_of(const struct plan *plan)
 	return next;
 }
 
+/* As in a drain, only a migration that an operator requests for this VM may do that. */
+static bool takes_kvm(const struct plan *plan, const struct blx__service *service)
+{
+	return blx__vm_fit(blx__vm_needs_of(service), plan->model->nodes[plan->to].for_vms) ==
+	       BLX__VM_LOSES_KVM;
+}
+
 /* Sets ret_why to the first reason against the move, or leaves it empty. */
 static int check(const struct plan *plan, const struct candidate *candidate,
 	struct blx__colocate *colocate, char ret_why[BLX__DETAIL_MAX])
@@ -181,6 +188,11 @@ static int check(const struct plan *plan, const struct candidate *candidate,
 			(void)snprintf(ret_why, BLX__DETAIL_MAX, "%.63s%s%s",
 				candidate->count > 1 ? name : "", candidate->count > 1 ? ": " : "",
 				refusal);
+			return 0;
+		}
+		if (rv == 0 && takes_kvm(plan, &plan->services[i])) {
+			(void)snprintf(ret_why, BLX__DETAIL_MAX, "%.63s %s", plan->node,
+				blx__vm_fit_text(BLX__VM_LOSES_KVM));
 			return 0;
 		}
 		colocate->requests[colocate->count++] =

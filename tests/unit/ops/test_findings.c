@@ -389,6 +389,8 @@ Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 	static const char *const cases[][2] = {
 		{"{}", ""},
 		{"{'services': {'s': {'missing_source': 'secret a'}}}", "input"},
+		{"{'vms': {'v': {'host_node': 'n1', 'kvm': 'Lost'}}}", "vm-kvm"},
+		{"{'vms': {'v': {'host_node': 'n1', 'kvm': 'Unused'}}}", ""},
 		{"{'services': {'s': {'restart_pending': true}}}", "restart-pending"},
 		{"{'services': {'s': {'restart_pending': true, 'awaits_program': true}}}",
 			"program"},
