@@ -145,7 +145,57 @@ static const char *moves_of(const json_t *vm, const json_t *runner)
 		return is_cold ? "only while stopped, by \"vm copy-disks\""
 			       : "only with its disks, by \"vm migrate --copy-disks\"";
 	}
-	return is_cold ? "" : "live";
+	return is_cold ? "" : "live, if the target's KVM, hypervisor and processor allow it";
+}
+
+static bool moves_alike(const json_t *a, const json_t *b)
+{
+	return status_is(a, "moves", status_text(b, "moves")) &&
+	       status_is(a, "why", status_text(b, "why"));
+}
+
+/* Returns the nodes to which the VM moves as to that target; NULL: an earlier one has named them.
+ */
+static const char *nodes_like(struct ctx *ctx, const json_t *targets, const json_t *first)
+{
+	const char *nodes = NULL;
+
+	FOREACH_ITEM (target, targets) {
+		if (!moves_alike(target, first)) {
+			continue;
+		}
+		if (nodes == NULL && target != first) {
+			return NULL;
+		}
+		nodes = nodes == NULL
+				? status_text(target, "node")
+				: ctx_format(ctx, "%s, %s", nodes, status_text(target, "node"));
+	}
+	return nodes;
+}
+
+static void add_target_lines(struct ctx *ctx, struct out_table *table, const json_t *targets)
+{
+	const char *name = "moves";
+
+	if (json_array_size(targets) == 0) {
+		out_table_add_field(
+			table, name, "to no other node now; \"vm can-run --node\" says why");
+	}
+	FOREACH_ITEM (target, targets) {
+		const char *nodes = nodes_like(ctx, targets, target);
+
+		if (nodes != NULL) {
+			out_table_add_field(table, name,
+				ctx_format(ctx, "%s to %s%s%s",
+					status_is(target, "moves", "unknown")
+						? "live or cold"
+						: status_text(target, "moves"),
+					nodes, status_has_text(target, "why") ? ": " : "",
+					status_text(target, "why")));
+			name = "";
+		}
+	}
 }
 
 static const char *accelerator_of(const json_t *vm)
@@ -159,7 +209,8 @@ static const char *accelerator_of(const json_t *vm)
 	return status_is(vm, "kvm", "Required") || status_is(vm, "kvm", "Used") ? "KVM" : "";
 }
 
-static void add_runner_lines(struct out_table *table, const json_t *vm, const json_t *runner)
+static void add_runner_lines(
+	struct ctx *ctx, struct out_table *table, const json_t *vm, const json_t *runner)
 {
 	static const struct status_column faults[] = {
 		{"not understood", "{unknown}"}, {"cannot start", "{refusal}"}, {0}};
@@ -179,7 +230,9 @@ static void add_runner_lines(struct out_table *table, const json_t *vm, const js
 	out_table_add_field(
 		table, "stops", status_flag(runner, "shutdown") ? "by a shutdown" : "by a kill");
 	out_table_add_fields(table, runner, faults);
-	if (moves[0] != '\0') {
+	if (status_has(vm, "targets")) {
+		add_target_lines(ctx, table, json_object_get(vm, "targets"));
+	} else if (moves[0] != '\0') {
 		out_table_add_field(table, "moves", moves);
 	} else {
 		out_table_add_field(table, "moves cold", status_text(runner, "cold"));
@@ -187,7 +240,7 @@ static void add_runner_lines(struct out_table *table, const json_t *vm, const js
 }
 
 static int print_status(
-	const struct ctx *ctx, const json_t *vm, const blx_vm_site *tie, const struct stale *stale)
+	struct ctx *ctx, const json_t *vm, const blx_vm_site *tie, const struct stale *stale)
 {
 	static const struct status_column fields[] = {{"wanted", "{wanted}"},
 		{"verdict", .add = record_add_verdict}, {"cause", "{cause}"},
@@ -217,7 +270,7 @@ static int print_status(
 		out_table_add_field(&table, "accelerator", accelerator_of(vm));
 	}
 	if (runner != NULL) {
-		add_runner_lines(&table, vm, runner);
+		add_runner_lines(ctx, &table, vm, runner);
 	}
 	out_table_add_field(&table, "stale", stale->text);
 	out_table_print(&table);

@@ -77,7 +77,7 @@ ops_sources += files('base/json_text.c',
   'transfer/expiring.c', 'transfer/import_file.c', 'transfer/replay.c', 'txn/txn_build.c', 'txn/txn_file.c')
 ops_sources += files('runner/gc_root.c')
 ops_sources += files('vm/addresses.c', 'vm/call.c', 'vm/describe.c', 'vm/disks.c', 'vm/import.c', 'vm/origin.c',
-  'vm/console.c', 'vm/target.c', 'vm/upgrade.c')
+  'vm/console.c', 'vm/moves.c', 'vm/target.c', 'vm/upgrade.c')
 ops_sources += custom_target('runner', input: files('runner/balloon.sh', 'runner/incoming.sh',
     'runner/run.sh', 'runner/shutdown.sh', 'runner/tap_down.sh', 'runner/tap_up.sh'),
   output: 'runner.inc', command: [embed, '@INPUT@'], capture: true)
@@ -85,5 +85,6 @@ ops_sources += custom_target('runner', input: files('runner/balloon.sh', 'runner
 ops_deps = [dep_sqlite, dep_http, dep_dns, dep_yaml, dep_jansson, dep_openssl, dep_threads]
 ops_deps += archive_deps
 lib_ops = static_library('blx-ops', ops_sources, dependencies: ops_deps,
-  objects: [lib_kit.extract_objects('leave.c'), lib_archive.extract_all_objects(recursive: false)],
+  objects: [lib_kit.extract_objects('leave.c'), lib_record.extract_objects('vm/vm_fit.c'),
+    lib_archive.extract_all_objects(recursive: false)],
   include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -91,6 +91,22 @@ int blx__vm_set_json(blx_record *vm, const char *field, const json_t *value, blx
 	return rv;
 }
 
+int blx__vm_place_request(const char *name, const blx_record *vm, blx_place_request *ret_request,
+	char **ret_constraints, blx_error *error)
+{
+	int rv = blx_record_json(vm, "constraints", ret_constraints, error);
+
+	if (rv == 0) {
+		*ret_request = (blx_place_request){.size = sizeof *ret_request,
+			.name = name,
+			.group = blx_record_text(vm, "group"),
+			.cpu = blx_record_integer(vm, "cpu"),
+			.memory = blx_record_integer(vm, "memory"),
+			.constraints = *ret_constraints};
+	}
+	return rv;
+}
+
 bool blx__vm_is_stopped(const blx_record *vm)
 {
 	return blx_record_integer(vm, "wanted") != BLX_SERVICE_RUNNING &&

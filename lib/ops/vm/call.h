@@ -44,6 +44,10 @@ int blx__vm_ask_runner(
 json_t *blx__vm_get_json(const blx_record *vm, const char *field);
 int blx__vm_set_json(blx_record *vm, const char *field, const json_t *value, blx_error *error);
 
+/* The request borrows from name, vm and *ret_constraints. Free the last with blx_free(). */
+int blx__vm_place_request(const char *name, const blx_record *vm, blx_place_request *ret_request,
+	char **ret_constraints, blx_error *error);
+
 bool blx__vm_is_stopped(const blx_record *vm);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/vm/addresses.h"
+#include "ops/vm/moves.h"
 
 /* Asks the node that has the VM or its disks, otherwise the client's member. */
 static int ask_host(
@@ -34,8 +35,9 @@ static json_t *runner_fields(const struct vm_call *call, const blx_record *vm)
 	}
 	booted = blx_record_text(vm, "host_node")[0] != '\0' ? blx__field_string(runner, "booted")
 							     : "";
-	return json_pack("{s:b, s:o}", "restart_pending",
-		booted[0] != '\0' && !blx__field_is(runner, "hash", booted), "runner", runner);
+	return json_pack("{s:b, s:o, s:o*}", "restart_pending",
+		booted[0] != '\0' && !blx__field_is(runner, "hash", booted), "runner", runner,
+		"targets", blx__vm_predict_moves(call, vm, runner));
 }
 
 int blx_vm_describe(blx_client *client, const char *name, const blx_record *vm, uint32_t timeout_ms,

@@ -51,13 +51,8 @@ static int try_others(
 	blx_place_plan *plan = NULL;
 	char *constraints = NULL;
 	int64_t score = INT64_MIN;
-	int rv = blx_record_json(vm, "constraints", &constraints, error);
+	int rv = blx__vm_place_request(search->name, vm, &request, &constraints, error);
 
-	request.name = search->name;
-	request.group = blx_record_text(vm, "group");
-	request.cpu = blx_record_integer(vm, "cpu");
-	request.memory = blx_record_integer(vm, "memory");
-	request.constraints = constraints;
 	rv = rv != 0 ? rv : blx_place(model, &request, &plan, error);
 	for (size_t i = 0; plan != NULL && blx_place_plan_at(plan, i, &verdict) == 0; i++) {
 		if (verdict.fits && verdict.score > score &&

@@ -28,7 +28,7 @@ test('unit-ops-vm',
   executable('test-ops-vm', files('test_vm.c'),
     include_directories: [inc_public, inc_lib, inc_tests],
     dependencies: [member_deps, ops_deps, dep_criterion],
-    link_args: ['-Wl,--wrap=blx_vm_inspect,--wrap=blx_service_can_run'],
+    link_args: ['-Wl,--wrap=blx_vm_inspect,--wrap=blx_service_can_run,--wrap=blx_place_model_read_for'],
     link_whole: fixtures['one'], link_with: [lib_ops] + member_libs),
   suite: 'unit', timeout: 120)
 

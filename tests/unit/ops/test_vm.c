@@ -26,6 +26,8 @@ int fake_inspect(blx_client *client, const char *name, const char *node, uint32_
 	char **ret_json, blx_error *failure) __asm__("__wrap_blx_vm_inspect");
 int fake_can_run(blx_client *client, const char *name, const char *node, uint32_t timeout_ms,
 	char **ret_text, blx_error *failure) __asm__("__wrap_blx_service_can_run");
+int fake_read_for(blx_client *client, const blx_place_request *request, const blx_read_opts *how,
+	blx_place_model **ret_model, blx_error *failure) __asm__("__wrap_blx_place_model_read_for");
 
 int fake_inspect(blx_client *client, const char *name, const char *node, uint32_t timeout_ms,
 	char **ret_json, blx_error *failure)
@@ -44,6 +46,22 @@ int fake_can_run(blx_client *client, const char *name, const char *node, uint32_
 {
 	*ret_text = blx__strdup("no runner\nmore");
 	return strcmp(node, "h0") == 0 ? BLX_ENOPLACE : 0;
+}
+
+/* In a model from the store, nothing fits on a node without a member. */
+int fake_read_for(blx_client *client, const blx_place_request *request, const blx_read_opts *how,
+	blx_place_model **ret_model, blx_error *failure)
+{
+	OK(blx_place_model_create(ret_model));
+	for (size_t i = 0; i < 2; i++) {
+		const char *name = i == 0 ? "h0" : "h1";
+		blx_record *node = NULL;
+
+		OK(blx_record_get(client, BLX_RECORD_HOST, name, how, &node, &error));
+		OK(blx_place_model_add_node(*ret_model, name, node, &error));
+		blx_record_free(node);
+	}
+	return 0;
 }
 
 static void on_notice(const char *text, void *data)
@@ -180,6 +198,57 @@ Test(vm, an_upgrade_takes_the_runner_that_the_description_shows)
 	how.names = (const char *[]){"d"};
 	how.names_count = 1;
 	cr_assert_eq(blx_vm_upgrade(one.client, &how, &error), BLX_ENOENT);
+}
+
+static void put(const char *path, const char *json)
+{
+	OK(blx_put(one.client, path, json, strlen(json), NULL, NULL, &error));
+}
+
+/* Describes a guest that runs on h0 with KVM, QEMU 8.2 and the processor p. */
+static void targets_are(const char *kvm, const char *report_of_h1, const char *expected)
+{
+	char text[512];
+	char *json = NULL;
+
+	put("/:nodes/h0", "{\"cpu\":1000,\"memory\":1000,\"kvm\":\"Usable\",\"hypervisors\":["
+			  "\"qemu 8.2.1\"],\"processor\":\"p\"}");
+	(void)snprintf(text, sizeof text, "{\"cpu\":1000,%s}", report_of_h1);
+	put("/:nodes/h1", text);
+	(void)snprintf(text, sizeof text,
+		"{\"memory\":64,\"wanted\":\"Running\",\"host_node\":\"h0\",\"kvm\":\"%s\","
+		"\"hypervisor\":\"qemu\"}",
+		kvm);
+	blx_record_free(vm);
+	OK(blx_record_create(BLX_RECORD_VM, text, strlen(text), &vm, &error));
+	OK(blx_vm_describe(one.client, "db", vm, 0, &json, &error));
+	has(json, expected);
+	blx_free(json);
+}
+
+#define REPORT(kvm, hypervisor, processor)                                                         \
+	"\"memory\":1000,\"kvm\":\"" kvm "\",\"hypervisors\":[\"" hypervisor                       \
+	"\"],\"processor\":\"" processor "\""
+#define MOVES(how, why) "\"targets\":[{\"node\":\"h1\",\"moves\":\"" how "\",\"why\":\"" why
+#define NOWHERE         "\"targets\":[]"
+
+Test(vm, the_reports_of_the_nodes_say_how_a_guest_moves)
+{
+	runners[0] = RUNNER(",\"engine\":{\"passes_cpu\":true}");
+	targets_are("Used", REPORT("Usable", "qemu 10.0.2", "p"), MOVES("live", "\"}]"));
+	targets_are("Used", REPORT("Usable", "qemu 7.2.22", "p"), MOVES("cold", "its qemu is 7.2"));
+	targets_are("Used", REPORT("Usable", "qemu 8.2.1", "q"), MOVES("cold", "its processor"));
+	targets_are("Used", REPORT("Unusable", "qemu 8.2.1", "p"), MOVES("cold", "it has no KVM"));
+	targets_are("Lost", REPORT("Usable", "qemu 8.2.1", "p"), MOVES("cold", "it has KVM"));
+	targets_are("Lost", REPORT("Unusable", "qemu 8.2.1", "q"), MOVES("live", ""));
+	targets_are("Used", "\"memory\":1000", MOVES("unknown", "it has not reported"));
+
+	targets_are("Required", REPORT("Unusable", "qemu 8.2.1", "p"), NOWHERE);
+	targets_are("Used", REPORT("Usable", "firecracker 1.13.1", "p"), NOWHERE);
+	targets_are("Used", "\"memory\":32", NOWHERE);
+
+	runners[0] = RUNNER(",\"cold\":\"it has shares\"");
+	targets_are("Used", REPORT("Usable", "qemu 8.2.1", "p"), MOVES("cold", "it has shares"));
 }
 
 Test(vm, a_host_that_cannot_boot_it_is_no_target)
