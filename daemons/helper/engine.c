@@ -4,6 +4,7 @@
 #include "files.h"
 #include "qmp.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
@@ -23,7 +24,11 @@
 
 #define POLL_MS    2000
 #define VERSION_MS 20000
+#define LOAD_MS    2000
 #define TEXT_SIZE  64
+
+/* The exit status of the dynamic linker and of a shell, if a file is missing. */
+#define EXIT_NOT_FOUND 127
 
 static const struct hypervisor {
 	const char *name;
@@ -124,9 +129,9 @@ static bool find_on_path(const struct hypervisor *hypervisor, char ret_path[PATH
 }
 
 /* Reads until the end of the first line. */
-static void read_line(int fd, char *ret_line, size_t size)
+static void read_line(int fd, int64_t wait_ms, char *ret_line, size_t size)
 {
-	int64_t until_ms = now_ms() + VERSION_MS;
+	int64_t until_ms = now_ms() + wait_ms;
 	struct pollfd ready = {.fd = fd, .events = POLLIN};
 	size_t len = 0;
 	ssize_t got = 1;
@@ -141,32 +146,38 @@ static void read_line(int fd, char *ret_line, size_t size)
 	ret_line[strcspn(ret_line, "\n")] = 0;
 }
 
-static void ask_version(const char *path, const char *word, char *ret_line, size_t size)
+/* Returns false only if the program cannot be loaded. */
+static bool ask_version(
+	const char *path, const char *word, int64_t wait_ms, char *ret_line, size_t size)
 {
 	char *argv[] = {(char *)path, (char *)word, NULL};
 	posix_spawn_file_actions_t files;
 	pid_t pid = 0;
+	int cause = 0;
+	int status = 0;
 	int fds[2];
 
 	ret_line[0] = 0;
 	if (pipe2(fds, O_CLOEXEC) != 0) {
-		return;
+		return true;
 	}
 	if (posix_spawn_file_actions_init(&files) == 0) {
 		if (posix_spawn_file_actions_addopen(&files, 0, "/dev/null", O_RDONLY, 0) != 0 ||
 			posix_spawn_file_actions_adddup2(&files, fds[1], 1) != 0 ||
-			posix_spawn(&pid, path, &files, NULL, argv, environ) != 0) {
+			(cause = posix_spawn(&pid, path, &files, NULL, argv, environ)) != 0) {
 			pid = 0;
 		}
 		(void)posix_spawn_file_actions_destroy(&files);
 	}
 	(void)close(fds[1]);
 	if (pid > 0) {
-		read_line(fds[0], ret_line, size);
+		read_line(fds[0], wait_ms, ret_line, size);
 		(void)kill(pid, SIGKILL);
-		(void)waitpid(pid, NULL, 0);
+		(void)waitpid(pid, &status, 0);
 	}
 	(void)close(fds[0]);
+	return cause != ENOENT && cause != ENOEXEC &&
+	       !(WIFEXITED(status) && WEXITSTATUS(status) == EXIT_NOT_FOUND);
 }
 
 /* Returns the name, and the first number of a line such as "QEMU emulator version 7.2.22 (...)" or
@@ -177,7 +188,7 @@ static json_t *describe_hypervisor(const struct hypervisor *hypervisor, const ch
 	const char *version;
 	int len;
 
-	ask_version(path, hypervisor->asks_version, line, sizeof line);
+	(void)ask_version(path, hypervisor->asks_version, VERSION_MS, line, sizeof line);
 	version = line + strcspn(line, "0123456789");
 	len = (int)strspn(version, "0123456789.");
 	return json_sprintf(
@@ -324,24 +335,44 @@ static struct engine engine_of(const struct runner *runner, enum engine_seen see
 	return engine;
 }
 
+static bool is_from_path(const struct runner *runner, const struct hypervisor *hypervisor)
+{
+	const char *program = json_string_value(json_array_get(runner->words, 0));
+	char name[NAME_MAX];
+
+	if (hypervisor == NULL || program == NULL) {
+		return false;
+	}
+	name_program(hypervisor, name);
+	return strcmp(program, name) == 0;
+}
+
+/* A program with a whole path may be a script that starts the guest, whatever its arguments are. */
+bool engine_fails_to_load(const struct runner *runner)
+{
+	const struct hypervisor *hypervisor = find_hypervisor(runner->facts.hypervisor);
+	char path[PATH_MAX];
+	char line[256];
+
+	return is_from_path(runner, hypervisor) && find_on_path(hypervisor, path) &&
+	       !ask_version(path, hypervisor->asks_version, LOAD_MS, line, sizeof line);
+}
+
 int engine_describe(struct request *request, const struct runner *runner, enum engine_seen seen)
 {
 	const struct hypervisor *hypervisor = find_hypervisor(runner->facts.hypervisor);
 	const char *program = json_string_value(json_array_get(runner->words, 0));
 	struct engine engine = engine_of(runner, seen);
 	const char *from_path = "";
-	char name[NAME_MAX] = "";
 	char path[PATH_MAX];
 	bool is_missing = false;
 
-	if (hypervisor != NULL && program != NULL) {
-		name_program(hypervisor, name);
-		if (strcmp(program, name) == 0) {
-			from_path = hypervisor->name;
-			is_missing = !find_on_path(hypervisor, path);
-		} else if (program[0] == '/' && strpbrk(program, "$`") == NULL) {
-			is_missing = access(program, X_OK) != 0;
-		}
+	if (is_from_path(runner, hypervisor)) {
+		from_path = hypervisor->name;
+		is_missing = !find_on_path(hypervisor, path);
+	} else if (hypervisor != NULL && program != NULL && program[0] == '/' &&
+		   strpbrk(program, "$`") == NULL) {
+		is_missing = access(program, X_OK) != 0;
 	}
 	return request_result(request, "engine",
 		json_pack("{s:s,s:b,s:b,s:s,s:b}", "kvm", engine.kvm, "lacks_kvm", engine.lacks_kvm,

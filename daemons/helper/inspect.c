@@ -4,6 +4,7 @@
 #include "files.h"
 #include "last_run.h"
 #include "mirror.h"
+#include "preflight.h"
 #include "psk.h"
 #include "storage.h"
 #include "verbs.h"
@@ -177,6 +178,9 @@ static int inspect(struct vm *vm, const struct runner *runner)
 	}
 	if (rv == 0) {
 		rv = engine_describe(vm->request, runner, ENGINE_NOT_SEEN);
+	}
+	if (rv == 0) {
+		rv = preflight_describe(vm, runner, &disks);
 	}
 	return rv != 0 ? rv : add_cold(vm, runner, &disks);
 }

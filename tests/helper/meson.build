@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['requests', 'runners', 'facts', 'storage', 'shares', 'abilities', 'engine', 'migration', 'units',
+foreach name : ['requests', 'runners', 'facts', 'storage', 'shares', 'abilities', 'engine', 'preflight', 'migration', 'units',
     'data', 'data_copy', 'logs']
   test('helper-' + name, find_program('python3'), args: ['-B', files('test_' + name + '.py')],
     env: {'BLIXARD': blixard_exe.full_path(), 'BLIXARD_HELPER': helper_exe.full_path()},

@@ -70,5 +70,21 @@ expect 1 "its host has no KVM" vm start db --node n2 --wait
 microvm_kvm 2
 expect 0 yes vm can-run db --node n2
 until_true 30 reports n2 Usable
+
+echo "-- the status says how a guest moves, and a target that cannot write its disk does not cost it"
+image=$dir/shared/app.img
+microvm_image "$image"
+runner=$("$rig/../../helper/mock_runners.py" "$dir/store" app firecracker --volume "$image" --ledger "$dir/shared/boots")
+for i in 1 2; do expect 0 "" host_in $i "$BLIXARD" vm import-runner "$runner"; done
+expect 0 "" vm import app --disk "$image,shared"
+expect 0 "Running on n1" vm start app --node n1 --wait
+expect_soon 0 "cold to n2: its hypervisor is not QEMU" vm status app
+chmod 644 "$image"
+expect 1 "may not write its disk" vm can-run app --node n2
+expect 1 "may not write its disk" vm migrate app --to n2 --wait
+chmod 666 "$image"
+[ "$(wc -l <"$dir/shared/boots")" = 1 ] || fail "the guest has booted again"
+
 host_in 2 chgrp root /dev/kvm
 until_true 30 reports n2 Unusable
+expect_soon 0 "to no other node" vm status app

@@ -155,6 +155,8 @@ int blx__vm_job_check(
 			"its disk %.150s does not exist there: mount or copy it, or use vm import "
 			"--accept-disks",
 			found->missing);
+	} else if (found->obstacle[0] != '\0') {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s", found->obstacle);
 	} else {
 		return 0;
 	}
@@ -341,6 +343,7 @@ static void call_helper(struct blx__vm_job *job, enum blx__vmm_verb verb, int64_
 		.migration = job->task >= BLX__VM_LISTEN ? &job->migration : NULL,
 		.node = job->entry->agent->node,
 		.is_survey = job->task == BLX__VM_SURVEY || *job->stage == CATCH_UP,
+		.is_preflight = job->task == BLX__VM_INSPECT,
 		.epoch = job->epoch,
 		.timeout_ms = (uint32_t)timeout_ms,
 		.done = on_helper,

@@ -62,6 +62,7 @@ struct blx__vmm_result {
 	char missing[BLX__DETAIL_MAX]; /* the first disk that does not exist; empty: none */
 	char refusal[BLX__DETAIL_MAX]; /* why the guest would not find its state; empty: it would */
 	char cold[BLX__DETAIL_MAX];    /* why the VM cannot move live; empty: it can */
+	char obstacle[BLX__DETAIL_MAX]; /* of a preflight: why a start would fail; empty: none */
 	char key[BLX__COPY_KEY_SIZE];
 	char sizes[BLX__DETAIL_MAX];
 	size_t interfaces;         /* for networks */
@@ -100,7 +101,8 @@ struct blx__vmm_call {
 	const char *stamp;  /* for host: that of the last result; NULL: none */
 	uint32_t pid;       /* for status: the process whose vCPUs are to be watched; 0: none */
 	const char *node;   /* this host; needed with vm */
-	bool is_survey; /* the guest runs: inspect only its storage, and accept no other disks */
+	bool is_survey;    /* the guest runs: inspect only its storage, and accept no other disks */
+	bool is_preflight; /* for inspect: also check what a start needs of this host */
 	uint64_t epoch;
 	uint32_t timeout_ms;
 	struct blx__vmm_result result;

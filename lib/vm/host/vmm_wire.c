@@ -57,9 +57,10 @@ static int add_vm(json_t *root, const struct blx__vmm_call *call)
 		return BLX_ENOMEM;
 	}
 	return json_object_update_new(
-		root, json_pack("{s:o, s:I, s:b}", "networks",
+		root, json_pack("{s:o, s:I, s:b, s:b}", "networks",
 			      blx__field_write(blx__field_find(of, "networks"), vm), "vsock_cid",
-			      (json_int_t)vm->vsock_cid, "survey", call->is_survey));
+			      (json_int_t)vm->vsock_cid, "survey", call->is_survey, "preflight",
+			      call->is_preflight));
 }
 
 static int add_migration(json_t *root, const struct blx__vmm_call *call, const char *address,
@@ -212,6 +213,7 @@ static void get_answer(const json_t *root, struct blx__vmm_result *result)
 	get_text(root, "stamp", result->stamp, sizeof result->stamp);
 	get_engines(root, &result->engines);
 	get_text(root, "cold", result->cold, sizeof result->cold);
+	get_text(root, "obstacle", result->obstacle, sizeof result->obstacle);
 	get_text(root, "key", result->key, sizeof result->key);
 	get_text(root, "sizes", result->sizes, sizeof result->sizes);
 	get_text(root, "address", result->address, sizeof result->address);
