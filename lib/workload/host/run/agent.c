@@ -231,7 +231,10 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	if (entry->stray || (entry->relevant && entry->created != item->create_revision)) {
 		entry->inherited = true;
 	}
-	entry->inherited = entry->inherited && !entry->wish.owned && !entry->wish.receiving;
+	if (entry->wish.owned || entry->wish.receiving) {
+		entry->was_used = entry->was_used || entry->inherited;
+		entry->inherited = false;
+	}
 	entry->revision = revision;
 	entry->created = item->create_revision;
 	entry->stray = false;

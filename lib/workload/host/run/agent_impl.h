@@ -582,6 +582,10 @@ void blx__agent_note_gates_closed(struct blx__agent *agent);
 /* The record is gone: if the unit runs, it becomes a stray and is stopped. */
 void blx__agent_entry_lost(struct blx__agent_entry *entry);
 
+/* Call before the entry gets another unit. If the cluster may have started the present one here,
+ * and no status shows its end, it becomes a stray. */
+void blx__agent_leave_unit(const struct blx__agent_entry *entry);
+
 /* Finds units that this or a previous run has held here and that have no record. Call when
  * the replica is confirmed, until it returns true. */
 bool blx__agent_find_strays(struct blx__agent *agent, const struct blx__tree *tree);

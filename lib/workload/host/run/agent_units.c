@@ -75,7 +75,8 @@ static bool has_entry(struct blx__agent *agent, const char *manager, const char 
 	return false;
 }
 
-static void add_stray(struct blx__agent *agent, const char *manager, const char *unit)
+/* Returns false if there is no room for it. */
+static bool add_stray(struct blx__agent *agent, const char *manager, const char *unit)
 {
 	/* No service has such a key. Strays sort before all services. */
 	uint8_t key[] = {BLX__KEY_SEPARATOR, 0, 0, 0};
@@ -87,7 +88,7 @@ static void add_stray(struct blx__agent *agent, const char *manager, const char 
 	key[3] = (uint8_t)agent->strays;
 	entry = blx__agent_entry_create(agent, key, sizeof key);
 	if (entry == NULL) {
-		return;
+		return false;
 	}
 	if (agent->vm_driver != NULL && blx__vm_of_unit(unit, entry->service)) {
 		entry->driver = agent->vm_driver;
@@ -99,6 +100,18 @@ static void add_stray(struct blx__agent *agent, const char *manager, const char 
 	entry->wish = no_wish(BLX__STOP_TIMEOUT_MS);
 	entry->stray = true;
 	blx__agent_watch(entry);
+	return true;
+}
+
+/* Until the search for strays, the records may be old ones, and that search finds the unit. */
+void blx__agent_leave_unit(const struct blx__agent_entry *entry)
+{
+	struct blx__agent *agent = entry->agent;
+
+	if (agent->found && (entry->was_used || entry->inherited) && !entry->loser &&
+		entry->refused.code == 0 && !blx__agent_is_down(entry)) {
+		agent->found = add_stray(agent, entry->manager, entry->unit);
+	}
 }
 
 /* The hold of an earlier run may have allowed the unit when its status was read. */
@@ -130,7 +143,7 @@ static void on_found(void *data, const char *manager, const char *unit)
 	blx__agent_tidy_note(agent, manager, unit);
 	if (!has_entry(agent, manager, unit) &&
 		leave_to_holder(agent, find->tree, manager, unit) == BLX_ENOENT) {
-		add_stray(agent, manager, unit);
+		(void)add_stray(agent, manager, unit);
 	}
 	note_used(agent, manager, unit);
 }
@@ -258,6 +271,7 @@ static void pass_inheritance(struct blx__agent_entry *loser, struct blx__agent_e
 {
 	if (loser != winner && loser->inherited) {
 		winner->inherited = !winner->wish.owned && !winner->wish.receiving;
+		winner->was_used = winner->was_used || !winner->inherited;
 		loser->inherited = false;
 	}
 }

@@ -212,6 +212,7 @@ static void forget_run(struct blx__agent_entry *entry)
 {
 	blx__agent_notify(entry, BLX__ON_UNIT_REPLACED);
 	entry->started_with = 0;
+	entry->was_used = false;
 	entry->fence = (struct blx__fence_limit){0};
 	entry->agent->hold_due = true;
 	blx__agent_check_end(entry);
@@ -259,6 +260,7 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 		entry->watching = false;
 	}
 	if (!is_same_unit) {
+		blx__agent_leave_unit(entry);
 		forget_run(entry);
 	}
 	blx__agent_set_unit(entry, service->manager, unit);
