@@ -26,6 +26,23 @@ static enum {
 	FAULTS
 } planted;
 
+static struct {
+	const char *host; /* borrowed */
+	unsigned left;
+} refusal;
+
+/* The leader asks for a checkpoint when a renewal arrives, and again before it answers. */
+void plant_refusal(const char *host)
+{
+	refusal.host = host;
+	refusal.left = 2;
+}
+
+bool plant_has_refused(void)
+{
+	return refusal.left == 0;
+}
+
 bool plant(const char *name)
 {
 	static const char *const names[FAULTS] = {"", "no-checkpoint", "old-checkpoint", "old-era",
@@ -85,6 +102,10 @@ void __wrap_blx__checkpoints_end(
 bool __wrap_blx__checkpoints_clear(
 	struct blx__group *system, enum blx__checkpoint_kind kind, const char *key)
 {
+	if (kind == BLX__CHECKPOINT_HOST && refusal.left > 0 && strcmp(key, refusal.host) == 0) {
+		refusal.left--;
+		return false;
+	}
 	return planted == OLD_CHECKPOINT || __real_blx__checkpoints_clear(system, kind, key);
 }
 

@@ -8,4 +8,8 @@
 /* Returns false if there is no fault of that name. */
 bool plant(const char *name);
 
+/* No fault of the product: the leader refuses one renewal of the host, as during a short write. */
+void plant_refusal(const char *host);
+bool plant_has_refused(void);
+
 #endif

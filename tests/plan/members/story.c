@@ -447,6 +447,14 @@ static void catch_up(char **args)
 	host_of(args[0])->lags = false;
 }
 
+static void refuse_renewal(char **args)
+{
+	plant_refusal(host_of(args[0])->member->name);
+	while (!plant_has_refused()) {
+		step();
+	}
+}
+
 static void stall_disk(char **args)
 {
 	must(blx_testcluster_disk_stall(story.cluster, member_of(args[0]),
@@ -489,6 +497,7 @@ static const struct script_command phrases[] = {
 	{"when the replicas on * catch up", catch_up},
 	{"when the link between * and * is cut", cut_link},
 	{"when the disk of * stalls for * ms", stall_disk},
+	{"when the leader refuses a renewal of *", refuse_renewal},
 	{"when the links are mended", mend_links},
 	{"when host * is suspended for * ms", suspend},
 	{"when host * shuts down", shut_down},

@@ -410,10 +410,11 @@ static void renew(struct blx__steward *steward)
 	PRE(steward->units != NULL);
 
 	lease_ns = blx__lease_length_next(&steward->length);
-	/* A member that keeps crashing may not live to tell of a lapse later. */
+	/* A member that keeps crashing may not live to tell of a lapse later. Most refusals last
+	 * only for a commit of the leader, so the time counts from the last granted request. */
 	due = facts.is_resuming || blx__steward_v5_retracts(steward) ||
 	      blx__steward_lapses_to_tell(steward) != steward->told_lapses ||
-	      now - steward->sent_ns >= lease_ns / ASKS_A_LEASE ||
+	      now - steward->length.renewed_ns >= lease_ns / ASKS_A_LEASE ||
 	      steward->length.renewed_ns + steward->length.granted_ns < now + lease_ns / 2;
 	/* Until the first lease, that of the previous process counts, which may be longer. */
 	steward->agent.lease_ns =
