@@ -78,6 +78,13 @@ static uint64_t op_kept_ns(const char *name, void *data)
 	return blx__hosts_kept_ns(overseer->hosts, name);
 }
 
+static uint64_t op_election_ns(void *data)
+{
+	struct blx__overseer *overseer = data;
+
+	return blx__group_timeout_ns(overseer->group);
+}
+
 static uint64_t op_lapsed_ns(const char *name, void *data)
 {
 	struct blx__overseer *overseer = data;
@@ -292,6 +299,7 @@ static const struct blx__reconcile_ops ops = {
 	.mono_ns = op_mono_ns,
 	.leader_ns = op_leader_ns,
 	.wall_ns = op_wall_ns,
+	.election_ns = op_election_ns,
 	.pin = op_pin,
 	.member = op_member,
 	.kept_ns = op_kept_ns,

@@ -15,7 +15,7 @@ foreach name : ['clone', 'clone-in-shutdown', 'clone-of-shutdown', 'clone-sharde
     'suspended-group', 'suspended-reader', 'old-first-heartbeat', 'cut-from-group',
     'cut-leader-from-group', 'lagging-host-version-5', 'recovery-handover',
     'probation-elections', 'probation-excused', 'probation-fencing', 'probation-lag',
-    'probation-again', 'probation-pauses', 'probation-restart',
+    'probation-again', 'probation-gaps', 'probation-pauses', 'probation-restart',
     'probation-crashes', 'probation-late-hold', 'probation-late-lease',
     'lagging-preferred-leader', 'refused-renewal', 'suspended-first-heartbeat',
     raft_is_015 ? 'unstored-report' : 'stalled-disk']

@@ -34,11 +34,10 @@
 #define VISIT_NS    UINT64_C(2000)
 /* A run that comes soon checks the health of at least this many nodes. */
 #define NODES_MIN 1024
-/* A gap in leader time excuses lapses for this multiple of its length, but at most for that many
- * leases. Leases outlast a shorter gap than half their length, so one whose grace would be shorter
- * than the lease excuses nothing. */
-#define GRACE_GAPS   4
+/* An outage of the cluster excuses lapses for this many leases. */
 #define GRACE_LEASES 2
+/* The two clocks are read one after the other, so a shorter gap in leader time may be none. */
+#define GAP_MIN_NS BLX__NS_PER_MS
 
 static bool has_member(const char *name, void *data)
 {
@@ -203,31 +202,54 @@ static int64_t kept_ago_ns(const char *name, void *data)
 
 /* ---- probation ------------------------------------------------------------------- */
 
-static void limit_grace(struct blx__reconcile *reconcile, uint64_t lease_ns)
+/* Returns the shortest outage from which the lease of a sound host may expire. Three quarters of it
+ * are left at any time. An outage is noticed within an election timeout, and half of one is for the
+ * next renewal. */
+static int64_t harmful_outage_ns(const struct blx__reconcile *reconcile, int64_t lease_ns)
 {
-	uint64_t max_ns = reconcile->ticked_leader_ns + GRACE_LEASES * lease_ns;
+	const struct blx__reconcile_ops *ops = reconcile->ops;
+	int64_t election_ns =
+		ops->election_ns != NULL ? (int64_t)ops->election_ns(reconcile->data) : 0;
+	int64_t ns = lease_ns * 3 / 4 - election_ns * 3 / 2;
 
-	reconcile->grace_ns = reconcile->grace_ns < max_ns ? reconcile->grace_ns : max_ns;
+	ns = ns < lease_ns / 2 ? ns : lease_ns / 2;
+	return ns > lease_ns / 4 ? ns : lease_ns / 4;
 }
 
-/* All hosts lose their leases while the cluster has no leader, and tell the next one. */
+static void judge_outage(struct blx__reconcile *reconcile)
+{
+	struct blx__image *image = reconcile->ops->pin(reconcile->data);
+	int64_t lease_ns;
+
+	if (image == NULL) {
+		return;
+	}
+	lease_ns = (int64_t)blx__failover_times_of(blx__image_tree(image)).lease_ns;
+	blx__image_unref(image);
+	if (reconcile->outage_ns >= harmful_outage_ns(reconcile, lease_ns)) {
+		reconcile->grace_ns =
+			reconcile->ticked_leader_ns + GRACE_LEASES * (uint64_t)lease_ns;
+	}
+	reconcile->outage_ns = reconcile->outage_ns < lease_ns ? reconcile->outage_ns : lease_ns;
+}
+
+/* All hosts lose their leases while the cluster has no leader, and tell the next one. They renew
+ * between two gaps, so gaps add up only as far as they exceed the leader time between them. */
 static void follow_gaps(struct blx__reconcile *reconcile, uint64_t now)
 {
 	uint64_t leader_ns = reconcile->ops->leader_ns(reconcile->data);
-	int64_t gap_ns = (int64_t)(now - reconcile->ticked_ns) -
-			 (int64_t)(leader_ns - reconcile->ticked_leader_ns);
+	int64_t led_ns = (int64_t)(leader_ns - reconcile->ticked_leader_ns);
+	int64_t gap_ns = (int64_t)(now - reconcile->ticked_ns) - led_ns;
 
-	if (reconcile->started_ns == 0) {
-		reconcile->started_ns = leader_ns;
-	} else if (gap_ns > 0) {
-		reconcile->grace_ns =
-			(reconcile->grace_ns > leader_ns ? reconcile->grace_ns : leader_ns) +
-			GRACE_GAPS * (uint64_t)gap_ns;
-		reconcile->grace_from_ns = leader_ns;
-	}
 	reconcile->ticked_ns = now;
 	reconcile->ticked_leader_ns = leader_ns;
-	limit_grace(reconcile, BLX__LEASE_MAX_MS * BLX__NS_PER_MS);
+	reconcile->outage_ns = reconcile->outage_ns > led_ns ? reconcile->outage_ns - led_ns : 0;
+	if (reconcile->started_ns == 0) {
+		reconcile->started_ns = leader_ns;
+	} else if (gap_ns >= GAP_MIN_NS) {
+		reconcile->outage_ns += gap_ns;
+		judge_outage(reconcile);
+	}
 }
 
 /* A member that has just started cannot know whether an outage came before. A node that is not
@@ -239,9 +261,7 @@ static struct blx__probation_step judge_probation(struct blx__reconcile *reconci
 	struct blx__lease_history history = {
 		.grace_ns = (int64_t)reconcile->started_ns + node->lease_ms * BLX__NS_PER_MS};
 
-	if ((int64_t)reconcile->grace_ns > history.grace_ns &&
-		(int64_t)(reconcile->grace_ns - reconcile->grace_from_ns) >=
-			node->lease_ms * BLX__NS_PER_MS) {
+	if ((int64_t)reconcile->grace_ns > history.grace_ns) {
 		history.grace_ns = (int64_t)reconcile->grace_ns;
 	}
 	if (heard->lease_fault != NULL &&
@@ -398,13 +418,11 @@ static void look_at_nodes(struct blx__reconcile *reconcile, uint64_t passed_ns)
 {
 	const struct blx__scene *scene = &reconcile->scene;
 	uint64_t version = blx__setting_of(scene->tree, BLX__SETTING_VERSION);
-	struct blx__failover_times times = blx__failover_times_of(scene->tree);
-	uint64_t failover_ns = times.failover_ns;
+	uint64_t failover_ns = blx__failover_times_of(scene->tree).failover_ns;
 	size_t count = scene->nodes_count;
 
 	PRE(reconcile->term != 0);
 
-	limit_grace(reconcile, times.lease_ns);
 	reconcile->pause_ns = 0;
 	if (passed_ns < LOOK_NS) {
 		count = NODES_MIN + (size_t)(count * passed_ns / LOOK_NS);

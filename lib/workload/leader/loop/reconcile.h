@@ -39,6 +39,7 @@ struct blx__reconcile_ops {
 	uint64_t (*mono_ns)(void *data); /* for the pace of the passes */
 	uint64_t (*leader_ns)(void *data);
 	int64_t (*wall_ns)(void *data);
+	uint64_t (*election_ns)(void *data); /* the election timeout; may be NULL */
 	/* Returns an image; the caller owns the reference. NULL: out of memory. */
 	struct blx__image *(*pin)(void *data);
 	/* Returns the id of the member with that name; 0: none. *ret_heard_ns: when it was
@@ -97,8 +98,9 @@ struct blx__reconcile {
 	uint64_t ticked_ns;
 	uint64_t ticked_leader_ns;
 	uint64_t grace_ns;
-	uint64_t grace_from_ns; /* the leader time of the last gap */
-	uint64_t started_ns;    /* the leader time of the first tick */
+	int64_t outage_ns;   /* the recent gaps in leader time, less the time since and between them
+			      */
+	uint64_t started_ns; /* the leader time of the first tick */
 	uint64_t looked_ns;
 	uint64_t pause_ns;  /* from then to the next run, without a change; 0: the default */
 	bool is_prepared;   /* the scene has read most records, in this term */
