@@ -76,6 +76,7 @@ struct blx__plan_node {
 	bool unmanned;     /* in the store, but its member runs no services */
 	bool drivers_only; /* its member runs workloads, but no units */
 	bool lost;         /* the leader treats the node as lost */
+	bool is_ailing;    /* the leader expects its host to lose its lease */
 	bool may_float;    /* false: no use has ports at a floating address */
 	int64_t cpu;
 	int64_t memory;

@@ -23,6 +23,8 @@
 #define PROBATION_PENALTY (INT64_C(1) << 49)
 /* Less than that and the penalty for a port, because an emulated guest is only slow. */
 #define EMULATION_PENALTY (INT64_C(1) << 47)
+/* The least, because the host may be well again in a moment. */
+#define AILING_PENALTY (INT64_C(1) << 46)
 
 /* ---- constraints ---------------------------------------------------------------- */
 
@@ -239,6 +241,7 @@ int64_t blx__plan_score(const blx_place_plan *plan, const struct blx__plan_node 
 {
 	return score_of_strategy(plan, node) - blx__plan_failure_penalty(plan, node) -
 	       (blx__is_on_probation(node->probation) ? PROBATION_PENALTY : 0) -
+	       (node->is_ailing ? AILING_PENALTY : 0) -
 	       (blx__vm_fit(plan->request.vm, node->for_vms) != BLX__VM_FITS ? EMULATION_PENALTY
 									     : 0) -
 	       (plan->request.ports.count > 0 ? blx__plan_port_penalty(plan, node) : 0);

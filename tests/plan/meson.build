@@ -99,7 +99,9 @@ foreach name : [
   endif
 endforeach
 # The leader of a shard does not see the renewals of hosts.
-test('plan-vm-live-source-lost', plan_story, args: [files('vm-live-source-lost.story')], suite: 'unit')
+foreach name : ['ailing-target', 'vip-ailing', 'vm-live-source-lost']
+  test('plan-' + name, plan_story, args: [files(name + '.story')], suite: 'unit')
+endforeach
 foreach name : ['adopted', 'fence', 'late-drain', 'later', 'removed', 'restart', 'return', 'room', 'ports-lag',
     'ports-auto',
     'colocation-lag', 'namesake-lag', 'running-vm', 'stale-claim', 'stale-copies', 'stale-creation', 'stale-fence', 'stale-inputs', 'twins', 'twins-recovered']

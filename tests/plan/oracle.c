@@ -91,6 +91,7 @@ static struct blx__scene *twin_prepare(const struct blx__scene *scene)
 		blx__scene_init(&twin->scene, &expected_waits);
 	}
 	twin->scene.has_member = scene->has_member;
+	twin->scene.has_slow_disk = scene->has_slow_disk;
 	twin->scene.share = scene->share;
 	copy_waits(scene->waits);
 	return &twin->scene;

@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "cluster/group/group.h"
+#include "cluster/group/io/disk_monitor.h"
 #include "cluster/group/leader_time.h"
 #include "cluster/group/silences.h"
 #include "store/machine/shard/catalog.h"
@@ -97,6 +98,13 @@ static const char *op_lease_fault(const char *name, void *data)
 	struct blx__overseer *overseer = data;
 
 	return blx__hosts_lease_fault(overseer->hosts, name);
+}
+
+static bool op_has_slow_disk(uint64_t member, void *data)
+{
+	struct blx__overseer *overseer = data;
+
+	return blx__disk_is_impaired(overseer->group, member);
 }
 
 static void op_attester(const char *name, struct blx__attester *ret_attester, void *data)
@@ -305,6 +313,7 @@ static const struct blx__reconcile_ops ops = {
 	.kept_ns = op_kept_ns,
 	.lapsed_ns = op_lapsed_ns,
 	.lease_fault = op_lease_fault,
+	.has_slow_disk = op_has_slow_disk,
 	.attester = op_attester,
 	.waiting_boot = op_waiting_boot,
 	.recorded = op_recorded,

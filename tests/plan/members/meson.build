@@ -17,7 +17,7 @@ foreach name : ['clone', 'clone-in-shutdown', 'clone-of-shutdown', 'clone-sharde
     'probation-elections', 'probation-excused', 'probation-fencing', 'probation-lag',
     'probation-again', 'probation-gaps', 'probation-pauses', 'probation-restart',
     'probation-crashes', 'probation-late-hold', 'probation-late-lease',
-    'lagging-preferred-leader', 'refused-renewal', 'suspended-first-heartbeat',
+    'lagging-preferred-leader', 'refused-renewal', 'ailing-target', 'suspended-first-heartbeat',
     raft_is_015 ? 'unstored-report' : 'stalled-disk']
   test('plan-members-' + name, plan_members, args: [files(name + '.story')], suite: 'unit')
 endforeach

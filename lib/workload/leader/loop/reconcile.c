@@ -47,6 +47,13 @@ static bool has_member(const char *name, void *data)
 	return reconcile->ops->member(name, &heard_ns, reconcile->data) != 0;
 }
 
+static bool has_slow_disk(uint64_t member, void *data)
+{
+	struct blx__reconcile *reconcile = data;
+
+	return reconcile->ops->has_slow_disk(member, reconcile->data);
+}
+
 void blx__reconcile_init(
 	struct blx__reconcile *reconcile, const struct blx__reconcile_ops *ops, void *data)
 {
@@ -560,6 +567,7 @@ static void look(
 		scene->share = reconcile->ops->share(reconcile->data);
 	}
 	scene->share.is_remote = reconcile->term == BLX__RECONCILE_REMOTE;
+	scene->has_slow_disk = reconcile->ops->has_slow_disk != NULL ? has_slow_disk : NULL;
 	reconcile->power_ns = 0;
 	reconcile->is_current = reconcile->is_current ||
 				(!scene->share.is_remote && reconcile->ops->is_current != NULL &&

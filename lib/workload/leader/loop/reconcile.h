@@ -53,6 +53,8 @@ struct blx__reconcile_ops {
 	/* Returns why the host says that it cannot use a lease; NULL: it does not say so. The
 	 * function may be NULL. */
 	const char *(*lease_fault)(const char *name, void *data);
+	/* Returns whether the disk of the member with that id is slow or hangs. May be NULL. */
+	bool (*has_slow_disk)(uint64_t member, void *data);
 	/* Fills in what the host has attested (decide/attested.h). The function may be NULL. */
 	void (*attester)(const char *name, struct blx__attester *ret_attester, void *data);
 	/* Returns the boot that asks for the host's lease, which another boot has. 0: none. The

@@ -18,6 +18,7 @@ enum grade {
 	NOT_READY, /* also any node that cannot get the address */
 	LAST_RESORT,
 	ON_PROBATION,
+	AILING,
 	READY
 };
 
@@ -125,12 +126,16 @@ static bool comes_first(const char *a, const char *b, const char *last)
 }
 
 /* The node has a ready copy. */
-static enum grade grade_of_candidate(const struct blx__scene_node *node)
+static enum grade grade_of_candidate(
+	const struct blx__scene *scene, const struct blx__scene_node *node)
 {
 	if (node->draining || node->health != BLX_HEALTH_HEALTHY) {
 		return LAST_RESORT;
 	}
-	return blx__is_on_probation(node->facts.probation) ? ON_PROBATION : READY;
+	if (blx__is_on_probation(node->facts.probation)) {
+		return ON_PROBATION;
+	}
+	return blx__scene_is_ailing(scene, node) ? AILING : READY;
 }
 
 static struct choice choose(
@@ -153,7 +158,7 @@ static struct choice choose(
 			continue;
 		}
 		refusal = refusal_of(scene, vip, node, buffer);
-		grade = grade_of_candidate(node);
+		grade = grade_of_candidate(scene, node);
 		if (refusal != NULL) {
 			choice.refused_node = node->name;
 			(void)snprintf(choice.refusal, sizeof choice.refusal, "%s", refusal);

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/format.h"
 #include "core/base/mem.h"
+#include "core/base/time.h"
 #include "workload/leader/decide/health.h"
 #include "workload/leader/decide/place/newer_data.h"
 #include "workload/leader/decide/scene/scene_entries.h"
@@ -260,9 +261,19 @@ bool blx__scene_can_get(const struct blx__scene *scene, const char *name)
 	return can_get(scene, blx__scene_node_of(scene, name));
 }
 
+/* Only the leader of the system group hears renewals. */
+bool blx__scene_is_ailing(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	return (scene->has_slow_disk != NULL &&
+		       scene->has_slow_disk((uint64_t)node->facts.member, scene->data)) ||
+	       (!scene->share.is_remote && node->lease_ms > 0 &&
+		       scene->kept_ago(node->name, scene->data) >
+			       node->lease_ms * BLX__NS_PER_MS / 2);
+}
+
 /* ---- the model ------------------------------------------------------------------ */
 
-/* Time alone makes a node lost, so each look asks again. */
+/* Time alone makes a node lost or ailing, so each look asks again. */
 static void note_lost(const struct blx__scene *scene, blx_place_model *model)
 {
 	size_t i;
@@ -275,6 +286,7 @@ static void note_lost(const struct blx__scene *scene, blx_place_model *model)
 
 		model->nodes[i].lost = is_same ? !can_get(scene, scene->nodes[i])
 					       : !blx__scene_can_get(scene, name);
+		model->nodes[i].is_ailing = is_same && blx__scene_is_ailing(scene, scene->nodes[i]);
 	}
 }
 

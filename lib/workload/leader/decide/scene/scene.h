@@ -189,6 +189,9 @@ typedef int64_t (*blx__kept_ago)(const char *node, void *data);
 /* Returns whether there is a member of that name. */
 typedef bool (*blx__has_member)(const char *node, void *data);
 
+/* Returns whether the disk of the member with that id is slow or hangs. */
+typedef bool (*blx__has_slow_disk)(uint64_t member, void *data);
+
 /* A migration that has ended. */
 struct blx__scene_migrated {
 	char id[BLX_NAME_SIZE];
@@ -325,9 +328,10 @@ struct blx__scene {
 	const struct blx__tree *tree;
 	blx__kept_ago kept_ago;
 	void *data;
-	blx__has_member has_member;    /* set by the creator of the scene; may be NULL */
-	struct blx__scene_share share; /* likewise, before each look */
-	uint64_t revision;             /* of the system group */
+	blx__has_member has_member;       /* set by the creator of the scene; may be NULL */
+	struct blx__scene_share share;    /* likewise, before each look */
+	blx__has_slow_disk has_slow_disk; /* likewise; may be NULL */
+	uint64_t revision;                /* of the system group */
 	int64_t time_ns;
 	struct blx__roll rolls[BLX__SCENE_ROLLS];
 	struct blx__table indexes[BLX__SCENE_INDEXES];
@@ -550,5 +554,9 @@ bool blx__scene_awaits_member(const struct blx__scene *scene, const char *node);
  * it belongs to. Otherwise a later member of the same name could take the record, and the service
  * with it, while the first one's host still runs it. */
 bool blx__scene_can_get(const struct blx__scene *scene, const char *node);
+
+/* True if the host is likely to lose its lease, although its record may still be Healthy: its disk
+ * is slow or hangs, or it has missed a renewal. To take a service back would cost a whole fence. */
+bool blx__scene_is_ailing(const struct blx__scene *scene, const struct blx__scene_node *node);
 
 #endif
