@@ -16,7 +16,7 @@ foreach name : ['clone', 'clone-in-shutdown', 'clone-of-shutdown', 'clone-sharde
     'cut-leader-from-group', 'lagging-host-version-5', 'recovery-handover',
     'probation-elections', 'probation-excused', 'probation-fencing', 'probation-lag',
     'probation-again', 'probation-gaps', 'probation-pauses', 'probation-restart',
-    'probation-crashes', 'probation-late-hold', 'probation-late-lease',
+    'probation-crashes', 'probation-late-hold', 'probation-late-lease', 'probation-return',
     'lagging-preferred-leader', 'refused-renewal', 'ailing-target', 'suspended-first-heartbeat',
     raft_is_015 ? 'unstored-report' : 'stalled-disk']
   test('plan-members-' + name, plan_members, args: [files(name + '.story')], suite: 'unit')

@@ -135,6 +135,15 @@ static bool is_excused(const struct blx__scene_node *node)
 	       node->lease_ms == 0;
 }
 
+/* The write that counts a lapse makes the node Degraded, unless the lapse has ended. So the record
+ * tells of a return that this leader has not seen, and whose stable time has no checkpoint yet. */
+static bool has_returned_by_record(
+	const struct blx__waits *waits, const struct blx__scene_node *node)
+{
+	return node->facts.health == BLX_HEALTH_HEALTHY &&
+	       blx__waits_find(waits, BLX__WAIT_RETURN, node->name) == NULL;
+}
+
 /* The renewal that has told of a counted lapse has also got the next lease. */
 static bool is_back(const struct blx__scene_node *node, const struct blx__lease_history *history,
 	const struct blx__leader_wait *absence)
@@ -164,6 +173,8 @@ static const struct blx__leader_wait *follow_waits(struct blx__waits *waits,
 	}
 	if (is_excused(node) && node->lease_ms != 0) {
 		(void)blx__waits_begin(waits, BLX__WAIT_RETURN, node->name, lapses, 0);
+	} else if (stable == NULL && !is_clean && has_returned_by_record(waits, node)) {
+		stable = blx__waits_begin(waits, BLX__WAIT_STABLE, node->name, lapses, 0);
 	} else if (stable == NULL && !is_clean) {
 		(void)blx__waits_elapsed(waits, BLX__WAIT_RETURN, node->name, lapses);
 	}
