@@ -50,7 +50,7 @@ run c d
 for name in x b c d; do alarmed "$name"; done
 finds x "critical split-brain: .*d at ${at[d]}.* has a quorum"
 finds d "critical split-brain: .*\(x at .*\) has a quorum"
-expect 1 "Neither stops by itself" on x doctor
+expect 1 "Neither stops by itself, and each that has a quorum runs the jobs with a calendar" on x doctor
 [[ $(on x status || true) == *"same history"* ]] || fail "status: $(on x status)"
 for name in x b; do until_true 20 grep -q "split brain: " "$dir/$name.log"; done
 

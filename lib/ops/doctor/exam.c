@@ -120,13 +120,12 @@ static const struct {
 		"Start all voters, and the majority decides. Or stop the wrong one, and run "
 		"\"blixard node rebuild --force\" there as its user."},
 	[SPLIT_BRAIN] = {"split-brain",
-		"Neither stops by itself. Choose the cluster to keep, and switch off the hosts of "
-		"the "
-		"other one. Its writes since the two parted are not merged: save them first with "
-		"\"blixard snapshot save FILE\" there. If this cluster is a copy that is meant to "
-		"run, \"blixard kv rm /:ancestry/secret\" and \"blixard kv rm "
-		"/:config/recovered/former\" "
-		"here end the relation."},
+		"Neither stops by itself, and each that has a quorum runs the jobs with a calendar "
+		"(\"blixard job ls\"). Choose the cluster to keep, and switch off the hosts of "
+		"the other one. Its writes since the two parted are not merged: save them first "
+		"with \"blixard snapshot save FILE\" there. If this cluster is a copy that is "
+		"meant to run, \"blixard kv rm /:ancestry/secret\" and \"blixard kv rm "
+		"/:config/recovered/former\" here end the relation."},
 	[RELATED_ACTIVE] = {"split-brain",
 		"If that cluster has replaced this one, stop this member, and neither recover it "
 		"nor "
