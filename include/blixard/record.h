@@ -302,6 +302,7 @@ enum blx_record_kind {
 	 *	  shared         boolean: all hosts reach the same image under this path
 	 *	home             the node that has the disks that are not shared
 	 *	scratch          list of the paths of disks whose content need not follow the VM
+	 *	allow_late_writes  boolean: no host resets itself for its shared disks
 	 *	storage          JSON object that members keep, outside the definition: "node"
 	 *	                 has had the guest last, and "tie" says what undeclared state keeps
 	 *	                 the VM there. Setting it to {"tracked": true} accepts any disks

@@ -29,8 +29,9 @@ extern "C" {
 /*
  * Defines a VM, or replaces its definition. These fields are taken from vm: config_hash, cpu,
  * memory, priority, group, constraints, stop_timeout, failures_max, without_quorum, ports, check,
- * after, networks, vsock_cid, cid_pool, disks, scratch and home. A value from a pool stays as long
- * as its field names that pool. A new VM is Stopped. A running guest is not disturbed.
+ * after, networks, vsock_cid, cid_pool, disks, scratch, allow_late_writes and home. A value from a
+ * pool stays as long as its field names that pool. A new VM is Stopped. A running guest is not
+ * disturbed.
  *
  * A name has 1 to 63 letters, digits, "_", "." and "-", and begins with none of the last two.
  * BLX_EINVAL. BLX_ECONFLICT: networks, disks or home would change, or cpu or memory would grow,

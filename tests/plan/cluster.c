@@ -148,6 +148,7 @@ static void hold_unit(struct unit *unit, const struct blx__hold_unit *held)
 	bool is_shorter = unit->limit_ms != 0 && unit->limit_ms < held->fence_ms;
 
 	unit->is_held = true;
+	unit->changed = unit->changed || unit->lingers;
 	unit->incoming = held->incoming;
 	if (held->fence_ms != 0 && !(held->keeps_shorter && is_shorter)) {
 		unit->limit_ms = held->fence_ms;
@@ -307,7 +308,8 @@ static void perform(const struct host *host, struct unit *unit, struct blx__unit
 		files_update(unit, call->setup, &error);
 	} else if (call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART) {
 		unit->has_parts_up =
-			call->setup != NULL && blx__unit_parts_any(&call->setup->parts);
+			call->setup != NULL &&
+			(blx__unit_parts_any(&call->setup->parts) || call->setup->disks_count > 0);
 		error.code = ports_check_start(unit, call, &error);
 		error.code = error.code != 0 ? error.code : files_start(unit, call, &error);
 		error.code = error.code != 0 ? error.code : start(host, unit, call);
@@ -327,12 +329,14 @@ static void perform(const struct host *host, struct unit *unit, struct blx__unit
 }
 
 /* A unit that may not run here is not down before its parts are. */
-static void tell(const struct unit *unit)
+static void tell(struct unit *unit)
 {
 	blx_unit_status status = unit->status;
 
-	if (unit->has_parts_up && !unit->is_held &&
-		(status.active == BLX_UNIT_INACTIVE || status.active == BLX_UNIT_HAS_FAILED)) {
+	unit->lingers =
+		unit->has_parts_up && !unit->is_held &&
+		(status.active == BLX_UNIT_INACTIVE || status.active == BLX_UNIT_HAS_FAILED);
+	if (unit->lingers) {
 		status.active = BLX_UNIT_DEACTIVATING;
 	}
 	status.ended = status.active == BLX_UNIT_HAS_FAILED && status.result[0] == '\0';
@@ -884,6 +888,11 @@ bool cluster_has_tap(const char *name)
 		}
 	}
 	return false;
+}
+
+bool cluster_guards_storage(const char *service, const char *host)
+{
+	return unit_of_service(known_host(host), service)->has_parts_up;
 }
 
 unsigned cluster_boots(const char *vm)

@@ -136,6 +136,9 @@ uint32_t cluster_guard_timeout_ms(const char *service, const char *host);
 bool cluster_has_tap(const char *host);
 /* Counts the stops by SIGKILL since the start of its member. */
 uint64_t cluster_kills(const char *host);
+/* Returns whether the host would report the unit as down only after a stop has released its
+ * storage. */
+bool cluster_guards_storage(const char *service, const char *host);
 /* Counts how often the guest has booted, on all hosts. */
 unsigned cluster_boots(const char *vm);
 /* Returns a service, not a shared one, that has run in two places at once; NULL: none has. */

@@ -34,9 +34,10 @@ struct unit {
 	bool exclusive;
 	bool stays; /* it is not bound to the guard */
 	bool is_held;
-	bool is_foreign;      /* it runs, and the cluster has not started it */
-	bool is_marked;       /* it was started as a shared service, and not stopped since */
-	bool has_parts_up;    /* from a start with parts or data, or its PREPARE, until a stop */
+	bool is_foreign;   /* it runs, and the cluster has not started it */
+	bool is_marked;    /* it was started as a shared service, and not stopped since */
+	bool has_parts_up; /* from a start with parts, data or disks, or a PREPARE, until a stop */
+	bool lingers;      /* so its watch was told that it is stopping */
 	uint64_t copy_digest; /* of its last start, until a stop */
 	uint32_t stop_ms;     /* of its last gated watch, or exclusive start */
 	uint32_t limit_ms;    /* from a hold, until the next boot; 0: none */

@@ -384,6 +384,16 @@ static bool report_has(char **args)
 	return record_contains("units", args);
 }
 
+static bool is_guarded(char **args)
+{
+	return cluster_guards_storage(args[0], args[1]);
+}
+
+static bool is_unguarded(char **args)
+{
+	return !is_guarded(args);
+}
+
 static bool has_booted(char **args)
 {
 	return cluster_boots(args[0]) == strtoul(args[1], NULL, 10);
@@ -632,6 +642,8 @@ const struct fact facts[] = {
 	{"the record of * lacks ...", service_lacks},
 	{"the node record of * has ...", node_has},
 	{"the node record of * lacks ...", node_lacks},
+	{"the storage of * is guarded on *", is_guarded},
+	{"the storage of * is not guarded on *", is_unguarded},
 	{"the guest of * has booted * times", has_booted},
 	{"the migration is *", migration_is_in_state},
 	{"the migration of * succeeded", migration_succeeded},

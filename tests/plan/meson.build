@@ -90,7 +90,7 @@ foreach name : [
     'vm-late-start', 'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again',
     'vm-live-lost', 'vm-paused', 'vm-live-impossible', 'vm-broken-target', 'vm-broken-target-cold', 'vm-kvm',
     'vm-kvm-comeback',
-    'vm-emulation', 'vm-halted', 'vm-live-hosts',
+    'vm-emulation', 'vm-halted', 'vm-shared-disks', 'vm-live-hosts',
     'vm-start-fails', 'vm-start-overtaken', 'vm-stray-claim']
   test('plan-' + name, plan_story, args: [files(name + '.story')], suite: 'unit')
   # Only a primary has shards.

@@ -31,10 +31,12 @@ class Vms(Group[Mode]):
                failures_max: int | None = None, without_quorum: WithoutQuorum | None = None,
                ports: Mapping[str, int] | None = None, check: Check | None = None,
                after: Sequence[str] | None = None, scratch: Sequence[str] = (),
+               allow_late_writes: bool | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Defines a VM, or replaces its whole definition, and returns the changed fields. Each node
         that may run it needs its runner. home is the node with the disks that are not shared.
-        scratch has the paths of disks whose content need not follow the VM."""
+        scratch has the paths of disks whose content need not follow the VM. With
+        allow_late_writes no host resets itself for the shared disks, which may damage them."""
         defaults = json.loads(owned_text(lib.blx_definition_defaults, ffi.BLX_RECORD_VM, None))
         fields = records.definition(
             cpu=cpu, memory=memory,
@@ -43,7 +45,7 @@ class Vms(Group[Mode]):
             vsock_cid=vsock_cid, cid_pool=cid_pool, priority=priority, group=group,
             constraints=constraints, stop_timeout=stop_timeout, failures_max=failures_max,
             without_quorum=without_quorum, ports=ports, check=check, after=after,
-            scratch=list(scratch))
+            scratch=list(scratch), allow_late_writes=allow_late_writes)
         return records.replace(lib.blx_vm_replace, ffi.BLX_RECORD_VM, name, {**defaults, **fields},
                                timeout)
 

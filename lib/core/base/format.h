@@ -194,6 +194,9 @@
 /* The first version in which nodes and VMs say what a guest can run on: vm/vm_fit.h. */
 #define BLX__FORMAT_VM_FIT 7
 
+/* The first version in which a VM may allow late writes. */
+#define BLX__FORMAT_LATE_DISKS 7
+
 /* The formats that have an extension. */
 enum blx__format_place {
 	BLX__FORMAT_ENTRY = 0,    /* machine/command.h */

@@ -358,6 +358,8 @@ static const struct {
 		"reset that host."},
 	[LATE_WRITES] = {"late-writes", "Make its hosts able to reset themselves, stop it, and "
 					"repeat its --data without allow-late-writes."},
+	[LATE_DISK] = {"late-writes", "Make its hosts able to reset themselves, stop it, and "
+				      "define it without --allow-late-writes."},
 	[NO_RESET] = {"late-writes",
 		"See \"blixard svc can-run NAME --node NODE\". Give the guard of that node a "
 		"watchdog, or "

@@ -12,6 +12,15 @@ void blx__findings_check_late_writes(struct exam *exam, const char *name, const 
 	}
 }
 
+void blx__findings_check_late_disks(struct exam *exam, const char *name, const json_t *vm)
+{
+	if (json_is_true(json_object_get(vm, "allow_late_writes"))) {
+		blx__exam_add(exam, WARNING, LATE_DISK,
+			"the VM %s allows late writes: a host that is cut off may damage its disks",
+			name);
+	}
+}
+
 void blx__findings_check_reset(struct exam *exam, const char *node, const json_t *report)
 {
 	const json_t *rows = json_object_get(report, "units");

@@ -6,6 +6,7 @@
 #include "ops/doctor/exam.h"
 
 void blx__findings_check_late_writes(struct exam *exam, const char *name, const json_t *service);
+void blx__findings_check_late_disks(struct exam *exam, const char *name, const json_t *vm);
 void blx__findings_check_reset(struct exam *exam, const char *node, const json_t *report);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/doctor/findings_storage.h"
 
+#include "ops/doctor/findings_late_writes.h"
 #include "ops/doctor/survey.h"
 
 #include <string.h>
@@ -39,4 +40,5 @@ void blx__findings_check_storage(struct exam *exam, const char *name, const json
 			"the VM %s cannot leave %s, which %s: it has local disks", name, home,
 			is_draining ? "drains" : "has failed");
 	}
+	blx__findings_check_late_disks(exam, name, vm);
 }

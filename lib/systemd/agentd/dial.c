@@ -30,6 +30,7 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *peer, void 
 	dial->has_copies = (peer->features & BLX__AGENTD_COPIES) != 0;
 	dial->has_stops = (peer->features & BLX__AGENTD_STOPS) != 0;
 	dial->has_privileges = (peer->features & BLX__AGENTD_PRIVILEGES) != 0;
+	dial->has_disks = (peer->features & BLX__AGENTD_DISKS) != 0;
 	dial->has_users = (peer->features & BLX__AGENTD_USERS) != 0;
 	dial->has_holders = (peer->features & BLX__AGENTD_HOLDERS) != 0;
 	if (!dial->has_gates) {

@@ -45,6 +45,7 @@ struct blx__agentd_dial {
 	bool has_users;         /* and BLX__AGENTD_USERS */
 	bool has_stops;         /* and BLX__AGENTD_STOPS */
 	bool has_privileges;    /* and BLX__AGENTD_PRIVILEGES */
+	bool has_disks;         /* and BLX__AGENTD_DISKS */
 	bool is_open;
 	bool closing;
 	blx_error refused; /* why blixard-agentd refuses this member; code 0: it does not */

@@ -7,6 +7,7 @@
 #include "core/base/program_dir.h"
 #include "store/record/input/delivery.h"
 #include "store/record/service/run_user.h"
+#include "store/record/service/unit_of.h"
 #include "store/record/table/names.h"
 #include "systemd/units/parts.h"
 
@@ -131,6 +132,42 @@ static void parts_decode(struct blx__reader *reader, struct blx__unit_parts *ret
 	}
 	reader->failed = reader->failed || ret_parts->data_kind > BLX__DATA_REPLICATED ||
 			 !blx__unit_parts_any(ret_parts);
+}
+
+/* Disks take the place of parts. This byte announces them, and no count of parts is as great. */
+#define DISKS_FOLLOW 255
+
+static void disks_encode(struct blx__buf *buf, const struct blx__unit_setup *setup)
+{
+	PRE(setup->exclusive && !blx__unit_parts_any(&setup->parts));
+
+	blx__put_u8(buf, DISKS_FOLLOW);
+	blx__put_u8(buf, (uint8_t)setup->disks_count);
+	for (size_t i = 0; i < setup->disks_count; i++) {
+		put_text(buf, setup->disks[i]);
+	}
+}
+
+/* Returns false if the message has none. A line of the host's list for a VM's unit allows that VM's
+ * disks, so no other unit may have any. */
+static bool disks_decode(struct blx__reader *reader, struct blx__agentd_call *call)
+{
+	struct blx__unit_setup *setup = &call->setup;
+	struct blx__reader ahead = *reader;
+	char vm[BLX_NAME_SIZE];
+
+	if (blx__get_u8(&ahead) != DISKS_FOLLOW) {
+		return false;
+	}
+	*reader = ahead;
+	setup->disks_count = blx__get_u8(reader);
+	reader->failed = reader->failed || setup->disks_count == 0 ||
+			 setup->disks_count > BLX__DISKS_MAX ||
+			 !blx__vm_of_unit(call->unit.unit, vm);
+	for (size_t i = 0; !reader->failed && i < setup->disks_count; i++) {
+		setup->disks[i] = get_text(reader, BLX__DETAIL_MAX);
+	}
+	return true;
 }
 
 /* ---- users ---------------------------------------------------------------------- */
@@ -337,7 +374,9 @@ void blx__agentd_put_call(struct blx__buf *buf, const struct blx__unit_call *cal
 	if (setup != NULL && setup->shutdown_delay_ms != 0) {
 		blx__put_u32(buf, setup->shutdown_delay_ms);
 	}
-	if (setup != NULL) {
+	if (setup != NULL && setup->disks_count > 0) {
+		disks_encode(buf, setup);
+	} else if (setup != NULL) {
 		parts_encode(buf, &setup->parts);
 	}
 	if (setup != NULL && setup->copy_digest != 0) {
@@ -441,7 +480,9 @@ int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *
 				ret_call->setup.exclusive;
 	}
 	if ((flags & CALL_SETUP) != 0 && ret_call->setup.exclusive) {
-		parts_decode(&reader, &ret_call->setup.parts);
+		if (!disks_decode(&reader, ret_call)) {
+			parts_decode(&reader, &ret_call->setup.parts);
+		}
 	} else if ((flags & CALL_SETUP) != 0 && blx__reader_left(&reader) > 0) {
 		ret_call->setup.copy_digest = get_digest(&reader);
 	}

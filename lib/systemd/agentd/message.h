@@ -81,6 +81,9 @@
 /* A bit of the hello of blixard-agentd: it knows the privileges and secret variables of inputs. */
 #define BLX__AGENTD_PRIVILEGES (UINT64_C(1) << 38)
 
+/* A bit of the hello of blixard-agentd: it knows the disks of a setup. */
+#define BLX__AGENTD_DISKS (UINT64_C(1) << 35)
+
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.
  * Each side sends only its own kinds. */
 enum blx__agentd_kind {

@@ -120,7 +120,7 @@ static void on_hello(struct blx__conn *conn, const struct blx__hello *hello, voi
 			    BLX__AGENTD_LONG_COMMANDS | BLX__AGENTD_PARTS | BLX__AGENTD_LIMITS |
 			    BLX__AGENTD_FENCE_AGENTS | BLX__AGENTD_RULES | BLX__AGENTD_COPIES |
 			    BLX__AGENTD_HOLDERS | BLX__AGENTD_STOPS | BLX__AGENTD_BINDS |
-			    BLX__AGENTD_PRIVILEGES};
+			    BLX__AGENTD_PRIVILEGES | BLX__AGENTD_DISKS};
 	struct guest *guest = data;
 	const struct blx__agentd_opts *opts = &guest->server->opts;
 	blx_error error = BLX_ERROR_INIT;

@@ -7,6 +7,7 @@
 #include "core/base/table.h"
 #include "store/record/input/delivery.h"
 #include "store/record/table/names.h"
+#include "store/record/service/unit_of.h"
 #include "systemd/agentd/dial.h"
 #include "systemd/agentd/message.h"
 #include "systemd/units/carrier.h"
@@ -15,6 +16,10 @@
 
 #include <stdio.h>
 #include <string.h>
+
+#define NO_DISKS                                                                                   \
+	"blixard-agentd is too old to keep late writes from its shared disks: restart "            \
+	"blixard-agentd"
 
 #define NO_PARTS                                                                                   \
 	"blixard-agentd is older than the member and knows no data or parts: restart "             \
@@ -246,6 +251,7 @@ static void take_lacking(struct item *item)
 static int on_status(const struct far_units *far, struct item *item, const struct blx__frame *frame)
 {
 	blx_unit_status status;
+	char vm[BLX_NAME_SIZE];
 	int rv;
 
 	set_unconfirmed(item->watch);
@@ -257,6 +263,8 @@ static int on_status(const struct far_units *far, struct item *item, const struc
 	if (!far->dial.has_parts && blx__unit_parts_any(&item->watch->parts)) {
 		item->watch->is_gate_pending = item->watch->gated;
 		memcpy(item->watch->unfenceable, NO_PARTS, sizeof NO_PARTS);
+	} else if (!far->dial.has_disks && blx__vm_of_unit(item->watch->unit, vm)) {
+		memcpy(item->watch->unfenceable, NO_DISKS, sizeof NO_DISKS);
 	}
 	if (rv == 0) {
 		item->status = status;
@@ -447,6 +455,7 @@ static void put_call(struct far_units *far, const struct blx__unit_call *call)
 		setup.shutdown_delay_ms = far->dial.has_gates ? setup.shutdown_delay_ms : 0;
 		setup.copy_digest = far->dial.has_copies ? setup.copy_digest : 0;
 		setup.only_binds = setup.only_binds && far->dial.has_binds;
+		setup.disks_count = far->dial.has_disks ? setup.disks_count : 0;
 		known.setup = &setup;
 	}
 	blx__agentd_put_call(&far->out, &known);

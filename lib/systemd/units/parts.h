@@ -13,6 +13,13 @@ static inline bool blx__unit_parts_any(const struct blx__unit_parts *parts)
 	return parts->count > 0 || parts->data_kind != BLX__DATA_NONE;
 }
 
+/* Returns whether a unit with these parts runs only on a host that can reset itself. */
+static inline bool blx__unit_needs_reset(const struct blx__unit_parts *parts)
+{
+	return blx__data_risks_late_writes((enum blx__data_kind)parts->data_kind) &&
+	       !parts->allow_late_writes;
+}
+
 /* The result borrows its strings from service. */
 static inline struct blx__unit_parts blx__unit_parts_of(const struct blx__service *service)
 {

@@ -69,6 +69,12 @@ struct blx__unit_setup {
 	 * because its data was not checked. */
 	bool only_binds;
 	struct blx__unit_parts parts;
+	/* Of the exclusive unit of a VM: its shared disks, each absolute or below the unit's
+	 * working directory. The host must prove their release like that of shared data. A table
+	 * that cannot see to that starts the unit all the same, and says so in "unfenceable" of its
+	 * watch. */
+	const char *disks[BLX__DISKS_MAX];
+	size_t disks_count;
 };
 
 /* A verb beside those of enum blx_unit_verb. It removes the unit's gate for good, and ends when

@@ -2,6 +2,8 @@
 #include "systemd/units/unit_audit.h"
 
 #include "core/base/assert.h"
+#include "store/record/service/unit_of.h"
+#include "systemd/units/unit_note.h"
 #include "systemd/units/unit_processes.h"
 
 #include <stdio.h>
@@ -111,9 +113,14 @@ bool blx__unit_audit_tell(
 	const struct blx__unit_audit *audit, char unfenceable[BLX__UNFENCEABLE_SIZE])
 {
 	const char *text = audit->escape != NULL ? audit->escape : audit->pulled;
+	char exposure[BLX__UNFENCEABLE_SIZE];
+	char vm[BLX_NAME_SIZE];
 
 	if (audit->remains.text[0] != '\0') {
 		text = audit->remains.text;
+	} else if (blx__vm_of_unit(audit->unit, vm)) { /* what it pulls in only prepares its host */
+		blx__unit_note_exposure(audit->manager, audit->unit, exposure);
+		text = exposure;
 	} else if (text[0] == '\0' && audit->has_escaped) {
 		text = ESCAPED;
 	}

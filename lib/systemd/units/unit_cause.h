@@ -92,6 +92,7 @@ struct blx__unit_facts {
 	const char *escape;   /* blx__command_escape() of its ExecStart= */
 	bool has_cgroup;      /* if the unit is down, processes are left in it */
 	char cgroup[512];     /* its path in systemd's hierarchy */
+	char directory[256];  /* WorkingDirectory=; empty: the root */
 	bool has_user;        /* it is of a type that has the next two */
 	char user[64];        /* User=; empty: that of the manager */
 	uint32_t uid;         /* to which systemd has resolved it; UINT32_MAX: none */

@@ -82,6 +82,7 @@ struct blx__doing {
 	int keeper_verb;                 /* last asked for the keeper of its address; 0: none */
 	unsigned removers;               /* keepers that a stop has started to remove the address */
 	unsigned polls;                  /* reads that have found the transient unit loaded */
+	char directory[256];             /* of an exclusive unit, as in struct blx__unit_facts */
 	unsigned note_polls;             /* waits for the prober of its note */
 	bool has_told_prober;            /* that the parts are up */
 	struct blx__timer poll;          /* takes the step again */

@@ -6,6 +6,7 @@
 #include "systemd/units/guard/reset.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_allow.h"
+#include "systemd/units/parts.h"
 #include "systemd/units/unit_note.h"
 
 #include <stdio.h>

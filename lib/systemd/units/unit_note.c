@@ -5,10 +5,12 @@
  */
 #include "systemd/units/unit_note.h"
 
+#include "core/base/assert.h"
 #include "systemd/units/guard/limit.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/guard/reset.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/parts.h"
 #include "systemd/units/parts/list.h"
 #include "systemd/units/unit_doing.h"
 
@@ -26,9 +28,13 @@
 #define GUARD_START_S 10
 
 #define OR_ALLOW      ", or add allow-late-writes to the service's --data"
-#define UNABLE        "give its guard a watchdog (see blixard-guard(1))" OR_ALLOW
-#define OUTDATED                                                                                   \
-	"its guard is outdated; drain it and run \"systemctl kill " BLX__GUARD_UNIT "\"" OR_ALLOW
+#define OR_ALLOW_VM   ", or define the VM with --allow-late-writes"
+#define UNABLE        "give its guard a watchdog (see blixard-guard(1))"
+#define KILL_GUARD    "\"systemctl kill " BLX__GUARD_UNIT "\""
+#define OUTDATED      "its guard is outdated; drain it and run " KILL_GUARD
+#define EXPOSED(remedy)                                                                            \
+	"that host cannot reset itself, so late writes may damage its shared disks: " remedy       \
+		OR_ALLOW_VM
 
 /* Returns NULL for a manager whose units have no notes. */
 static struct blx__note_dir *dir_of(
@@ -62,15 +68,20 @@ void blx__unit_note_close(const struct blx__unit_manager *manager, const char *u
 	}
 }
 
-void blx__unit_note_begin_stop(struct blx__unit_manager *manager, const char *unit)
+static void read_again(struct blx__unit_manager *manager, const char *unit)
 {
 	char *path = NULL;
 
+	(void)sd_bus_path_encode(BLX__SD_PATH "/unit", unit, &path); /* NULL reads all */
+	blx__unit_watches_read(manager, path);
+	free(path); /* allocated by libsystemd */
+}
+
+void blx__unit_note_begin_stop(struct blx__unit_manager *manager, const char *unit)
+{
 	if (blx__unit_has_note(manager, unit)) {
 		blx__unit_note_close(manager, unit);
-		(void)sd_bus_path_encode(BLX__SD_PATH "/unit", unit, &path); /* NULL reads all */
-		blx__unit_watches_read(manager, path);
-		free(path); /* allocated by libsystemd */
+		read_again(manager, unit);
 	}
 }
 
@@ -96,10 +107,15 @@ void blx__unit_note_cause(const struct blx__unit_manager *manager, const char *u
 
 /* ---- the ability to reset ------------------------------------------------------- */
 
-bool blx__unit_needs_reset(const struct blx__unit_parts *parts)
+void blx__unit_note_exposure(const struct blx__unit_manager *manager, const char *unit,
+	char ret_cause[BLX__UNFENCEABLE_SIZE])
 {
-	return blx__data_risks_late_writes((enum blx__data_kind)parts->data_kind) &&
-	       !parts->allow_late_writes;
+	struct blx__note_dir dir;
+
+	ret_cause[0] = '\0';
+	if (dir_of(manager, unit, &dir) != NULL) {
+		blx__note_get(&dir, BLX__NOTE_EXPOSED, ret_cause, BLX__UNFENCEABLE_SIZE);
+	}
 }
 
 const char *blx__unit_reset_lack(const struct blx__unit_manager *manager)
@@ -108,12 +124,12 @@ const char *blx__unit_reset_lack(const struct blx__unit_manager *manager)
 	struct stat unit;
 
 	if (state == BLX__RESET_UNABLE) {
-		return UNABLE;
+		return UNABLE OR_ALLOW;
 	}
 	return state == BLX__RESET_UNKNOWN &&
 			       stat(BLX__TRANSIENT_DIR "/" BLX__GUARD_UNIT, &unit) == 0 &&
 			       time(NULL) - unit.st_mtime > GUARD_START_S
-		       ? OUTDATED
+		       ? OUTDATED OR_ALLOW
 		       : NULL;
 }
 
@@ -126,9 +142,19 @@ static bool is_armed(struct blx__doing *doing)
 		blx__doing_fail(doing, BLX_ESKIPPED, "the guard has ended meanwhile");
 	} else if (state != BLX__RESET_ARMED) {
 		blx__doing_fail(doing, BLX_EFAILED, "this host cannot reset itself: %s",
-			state == BLX__RESET_UNABLE ? UNABLE : OUTDATED);
+			state == BLX__RESET_UNABLE ? UNABLE OR_ALLOW : OUTDATED OR_ALLOW);
 	}
 	return state == BLX__RESET_ARMED;
+}
+
+/* Returns why this host cannot reset itself for a VM; NULL: it can, or its guard has just ended. */
+static const char *exposure_of(const struct blx__unit_manager *manager)
+{
+	enum blx__reset_state state = blx__reset_state_get(manager->owner->run_dir);
+
+	return state == BLX__RESET_UNABLE    ? EXPOSED(UNABLE)
+	       : state == BLX__RESET_UNKNOWN ? EXPOSED(OUTDATED)
+					     : NULL;
 }
 
 /* ---- steps ---------------------------------------------------------------------- */
@@ -150,10 +176,30 @@ static void wait_for_prober(struct blx__doing *doing)
 	(void)blx__timer_start_ms(doing->manager->owner->env, &doing->poll, POLL_MS);
 }
 
+/* A note has a line for each path, so a directory stands for a name with a line break in it. */
+static void note_add_path(struct blx__note *note, const char *directory, const char *path)
+{
+	char *to = note->shared[note->shared_count++];
+
+	INVARIANT(note->shared_count <= BLX__DISKS_MAX);
+
+	if (path[0] == '/') {
+		(void)snprintf(to, sizeof note->shared[0], "%s", path);
+	} else {
+		(void)snprintf(to, sizeof note->shared[0], "%s/%s",
+			directory[0] == '/' ? directory : "", path);
+	}
+	if (strchr(to, '\n') != NULL) {
+		to[strcspn(to, "\n")] = '\0';
+		strrchr(to, '/')[1] = '\0';
+	}
+}
+
 /* Returns whether the start needs a note. Only the index has the implicit mount. */
 static bool note_of(const struct blx__doing *doing, struct blx__note *note)
 {
-	const struct blx__unit_parts *parts = &doing->call->setup->parts;
+	const struct blx__unit_setup *setup = doing->call->setup;
+	const struct blx__unit_parts *parts = &setup->parts;
 	struct blx__parts_list list;
 
 	_Static_assert(sizeof note->parts == sizeof list.names, "a note has room for all parts");
@@ -164,11 +210,14 @@ static bool note_of(const struct blx__doing *doing, struct blx__note *note)
 	*note = (struct blx__note){.count = list.count};
 	memcpy(note->parts, list.names, list.count * sizeof list.names[0]);
 	if (parts->data_kind == BLX__DATA_SHARED) {
-		(void)snprintf(note->shared_path, sizeof note->shared_path, "%s", parts->data_path);
+		note_add_path(note, "", parts->data_path);
 	} else if (parts->data_kind == BLX__DATA_DRBD) {
 		(void)snprintf(note->drbd, sizeof note->drbd, "%s", parts->drbd);
 	}
-	return parts->count > 0 || note->shared_path[0] != '\0' || note->drbd[0] != '\0';
+	for (size_t i = 0; i < setup->disks_count; i++) {
+		note_add_path(note, doing->directory, setup->disks[i]);
+	}
+	return parts->count > 0 || note->shared_count > 0 || note->drbd[0] != '\0';
 }
 
 /* Returns NULL unless the operation is a start by the cluster, in a manager with notes. */
@@ -189,6 +238,20 @@ static void start_without_note(struct blx__doing *doing, const struct blx__note_
 		blx__note_forget(dir);
 		blx__doing_next(doing);
 	}
+}
+
+/* A start of a unit that runs changes no state that its watches would notice. */
+static void note_expose(
+	struct blx__doing *doing, const struct blx__note_dir *dir, const char *cause)
+{
+	if (cause != NULL) {
+		(void)blx__note_put(dir, BLX__NOTE_EXPOSED, cause, NULL);
+	} else if (blx__note_has(dir, BLX__NOTE_EXPOSED)) {
+		blx__note_unset(dir, BLX__NOTE_EXPOSED);
+	} else {
+		return;
+	}
+	read_again(doing->manager, doing->call->unit);
 }
 
 /* The killer says that it has ended before it reads the notes, and this reads that after it has
@@ -213,6 +276,7 @@ void blx__doing_note(struct blx__doing *doing)
 	const struct blx__unit_setup *setup = doing->call->setup;
 	struct blx__note_dir dir;
 	struct blx__note note;
+	const char *exposure;
 	bool resets;
 	int rv;
 
@@ -228,7 +292,9 @@ void blx__doing_note(struct blx__doing *doing)
 		blx__doing_fail(doing, BLX_EINVAL, "the name is too long for a unit with parts");
 		return;
 	}
-	resets = blx__unit_needs_reset(&setup->parts) && !setup->stays;
+	resets = (blx__unit_needs_reset(&setup->parts) || setup->disks_count > 0) && !setup->stays;
+	exposure = resets && setup->disks_count > 0 ? exposure_of(doing->manager) : NULL;
+	resets = resets && exposure == NULL;
 	if (resets && !is_armed(doing)) {
 		return;
 	}
@@ -238,6 +304,7 @@ void blx__doing_note(struct blx__doing *doing)
 	} else if (rv != 0 || !blx__note_has(&dir, BLX__NOTE_PROBED)) {
 		wait_for_prober(doing);
 	} else {
+		note_expose(doing, &dir, exposure);
 		note_arm(doing, &dir, resets);
 	}
 }

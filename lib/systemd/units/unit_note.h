@@ -26,8 +26,9 @@ void blx__unit_note_forget(const struct blx__unit_manager *manager, const char *
 void blx__unit_note_cause(const struct blx__unit_manager *manager, const char *unit,
 	char ret_cause[BLX__NOTE_CAUSE_SIZE]);
 
-/* Returns whether a unit with these parts runs only on a host that can reset itself. */
-bool blx__unit_needs_reset(const struct blx__unit_parts *parts);
+/* Gives why the host would not reset for the unit's note, although it should. Empty: it would. */
+void blx__unit_note_exposure(const struct blx__unit_manager *manager, const char *unit,
+	char ret_cause[BLX__UNFENCEABLE_SIZE]);
 
 /* Returns why this host cannot reset itself, with the remedies. NULL: it can, or no guard has run
  * that could tell. */

@@ -115,8 +115,11 @@ static void set_text(struct blx__unit_read *read, const char *key, const char *v
 	} else if (strcmp(key, "User") == 0) {
 		facts->walled = facts->walled || value[0] != '\0';
 		(void)snprintf(facts->user, sizeof facts->user, "%s", value);
-	} else if (strcmp(key, "RootImage") == 0 || strcmp(key, "WorkingDirectory") == 0 ||
-		   strcmp(key, "Group") == 0) {
+	} else if (strcmp(key, "WorkingDirectory") == 0) { /* "!": it may be missing */
+		facts->walled = facts->walled || value[0] != '\0';
+		(void)snprintf(
+			facts->directory, sizeof facts->directory, "%s", value + (value[0] == '!'));
+	} else if (strcmp(key, "RootImage") == 0 || strcmp(key, "Group") == 0) {
 		facts->walled = facts->walled || value[0] != '\0';
 	} else if (strcmp(key, "KillMode") == 0) {
 		facts->leaves = strcmp(value, "process") == 0 || strcmp(value, "none") == 0;

@@ -256,6 +256,7 @@ static bool note_once(struct blx__doing *doing)
 static void judge_gate(struct blx__doing *doing, const blx_unit_status *status,
 	const struct blx__unit_facts *facts)
 {
+	memcpy(doing->directory, facts->directory, sizeof doing->directory);
 	switch (blx__unit_gater_step(&doing->gater, status, facts, &doing->error)) {
 	case BLX__GATER_READ:
 		blx__doing_step(doing);

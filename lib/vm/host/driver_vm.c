@@ -89,9 +89,25 @@ static bool is_needed(const struct blx__vm_job *job)
 		       : job->epoch == (uint64_t)job->entry->wish.receiver_epoch;
 }
 
+/* A blixard-agentd that was too old for the disks has been replaced, and a start gives them to it.
+ */
+static void follow_exposure(struct blx__agent_entry *entry)
+{
+	bool is_exposed = blx__agent_unfenceable(entry)[0] != '\0';
+
+	if (!blx__agent_is_answered(entry) || entry->start.busy) {
+		return;
+	}
+	if (entry->was_exposed && !is_exposed && blx__unit_is_up(&entry->status)) {
+		blx__agent_notify(entry, BLX__ON_SETUP_STALE);
+	}
+	entry->was_exposed = is_exposed;
+}
+
 static void observe(struct blx__agent_entry *entry, struct blx__agent_view *view)
 {
 	blx__vm_fault_recheck(entry);
+	follow_exposure(entry);
 	/* A copy runs on without a lease. But only a lease shows that its addresses are still its
 	 * own. */
 	view->bars_start = entry->wish.shared && view->lease != BLX__HOST_LEASE_VALID;

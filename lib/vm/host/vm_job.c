@@ -369,6 +369,23 @@ static void on_unit(struct blx__unit_call *call, const blx_error *error)
 	next(job);
 }
 
+/* The target of a live migration needs them from its first start, because its guest may continue at
+ * any time after that. */
+static void add_disks(struct blx__vm_job *job)
+{
+	struct blx__unit_setup *setup = &job->setup;
+	char name[BLX_NAME_SIZE];
+	bool may_have = setup->exclusive && !job->vm.allow_late_writes &&
+			blx__vm_of_unit(job->entry->unit, name);
+
+	for (size_t i = 0; may_have && i < job->vm.disks_count; i++) {
+		if (job->vm.disks[i].shared) {
+			setup->disks[setup->disks_count++] = job->vm.disks[i].path;
+		}
+	}
+	job->entry->has_disks = setup->disks_count > 0;
+}
+
 static void call_unit(struct blx__vm_job *job, int verb)
 {
 	struct blx__agent_entry *entry = job->entry;
@@ -391,6 +408,7 @@ static void call_unit(struct blx__vm_job *job, int verb)
 	/* systemd may perform a start at any time from here on. Also one that fails brings up the
 	 * taps. */
 	if (job->unit.setup != NULL) {
+		add_disks(job);
 		blx__agent_notify(entry, BLX__ON_DRIVER_STARTS);
 	}
 	units->ops->call(units, &job->unit);

@@ -32,3 +32,7 @@ test('live-fence-survivors', find_program('reset.sh'),
   depends: [blixard_exe, helper_exe], suite: ['live', 'all'], is_parallel: true, timeout: 300)
 test('live-fence-reset-short', find_program('reset.sh'), args: ['short_fence', 'lets_go', 'cut_off'],
   env: live_env, depends: [blixard_exe, helper_exe], suite: ['live', 'all'], is_parallel: true, timeout: 300)
+test('live-fence-vm_reset', find_program('vm_reset.sh'),
+  env: {'BLIXARD': blixard_exe.full_path(), 'BLIXARD_HELPER': helper_exe.full_path(),
+    'AGENTD': agentd_exe.full_path()},
+  depends: [blixard_exe, agentd_exe, helper_exe], suite: 'live', is_parallel: true, timeout: 300)

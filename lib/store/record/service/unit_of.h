@@ -21,6 +21,8 @@ unsigned long blx__unit_family(const char *unit, char ret_family[BLX_UNIT_NAME_S
 /* The unit of a VM, as microvm.nix names it. */
 #define BLX__VM_UNIT_PREFIX "microvm@"
 #define BLX__VM_UNIT_FORMAT BLX__VM_UNIT_PREFIX "%s.service"
+/* The unit that serves its shares has this in the place of BLX__VM_UNIT_PREFIX. */
+#define BLX__VM_SHARES_UNIT_PREFIX "microvm-virtiofsd@"
 
 /* Returns false if the unit is not that of a VM. */
 bool blx__vm_of_unit(const char *unit, char ret_name[BLX_NAME_SIZE]);

@@ -588,6 +588,7 @@ struct blx__vm {
 	char home[BLX_NAME_SIZE]; /* the node that has the disks that are not shared */
 	size_t scratch_count;     /* volumes whose content need not follow the VM */
 	char scratch[BLX__DISKS_MAX][BLX__DETAIL_MAX];
+	int allow_late_writes; /* 1: no host resets itself for its shared disks */
 	struct blx__vm_storage storage;
 	/* Of its last guest. Written by that guest's host. */
 	int kvm;        /* enum blx__guest_kvm */

@@ -429,6 +429,8 @@ static const struct blx__field vm_fields[] = {
 	{TEXT(VM, home), HARMLESS, DEFINED("The node that has the disks that are not shared.")},
 	{TEXTS(VM, scratch), ADDED(BLX__FORMAT_VOLUMES), HARMLESS,
 		DEFINED("Disks whose content need not follow the VM.")},
+	{BOOL(VM, allow_late_writes), ADDED(BLX__FORMAT_LATE_DISKS), HARMLESS,
+		DEFINED("No host resets itself for its shared disks. This can corrupt them.")},
 	{OBJECT(VM, storage, &storage_record), ADDED(BLX__FORMAT_VOLUMES), HARMLESS},
 	{ENUM(VM, kvm, guest_kvms), ADDED_ORDER(BLX__FORMAT_VM_FIT), HARMLESS},
 	{ENUM(VM, hypervisor, blx__hypervisor_names), ADDED_ORDER(BLX__FORMAT_VM_FIT), HARMLESS},

@@ -149,7 +149,7 @@ int blx__vm_check(const char *name, const struct blx__vm *before, const struct b
 	static const char *const of_members[] = {"state", "host_node", "phase", "epoch",
 		"restarted", "reason", "detail", "claims", "allocated", NULL};
 	static const char *const in_use[] = {
-		"networks", "vsock_cid", "cid_pool", "disks", "home", NULL};
+		"networks", "vsock_cid", "cid_pool", "disks", "allow_late_writes", "home", NULL};
 	static const struct blx__vm none = {.wanted = BLX_SERVICE_STOPPED};
 	const struct blx__record *of = blx__record_of(BLX_RECORD_VM);
 	bool was_managed = before != NULL && blx__vm_is_managed(before);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The file "note" has a line for the shared directory, one for DRBD, and one for each part. */
+/* The file "note" has a line for the first shared path, one for DRBD, one for each part, and one
+ * for each further shared path. */
 #include "systemd/units/guard/note.h"
 
 #include "core/os/fd.h"
@@ -112,11 +113,14 @@ int blx__note_closed_fd(const struct blx__note_dir *dir)
 
 static void note_encode(const struct blx__note *note, char ret_text[TEXT_SIZE])
 {
-	char *at = stpcpy(stpcpy(ret_text, note->shared_path), "\n");
+	char *at = stpcpy(stpcpy(ret_text, note->shared_count > 0 ? note->shared[0] : ""), "\n");
 
 	at = stpcpy(stpcpy(at, note->drbd), "\n");
 	for (size_t i = 0; i < note->count; i++) {
 		at = stpcpy(stpcpy(at, note->parts[i]), "\n");
+	}
+	for (size_t i = 1; i < note->shared_count; i++) {
+		at = stpcpy(stpcpy(at, note->shared[i]), "\n");
 	}
 }
 
@@ -185,14 +189,20 @@ bool blx__note_read(const struct blx__note_dir *dir, struct blx__note *ret_note)
 	const char *at = text;
 
 	blx__note_get(dir, BLX__NOTE_ITSELF, text, sizeof text);
-	if (!line_take(&at, ret_note->shared_path, sizeof ret_note->shared_path) ||
+	if (!line_take(&at, ret_note->shared[0], sizeof ret_note->shared[0]) ||
 		!line_take(&at, ret_note->drbd, sizeof ret_note->drbd)) {
 		return false;
 	}
 	ret_note->count = 0;
-	while (ret_note->count < parts_max &&
+	while (ret_note->count < parts_max && *at != '/' &&
 		line_take(&at, ret_note->parts[ret_note->count], sizeof ret_note->parts[0])) {
 		ret_note->count++;
+	}
+	ret_note->shared_count = ret_note->shared[0][0] != '\0';
+	while (ret_note->shared_count < BLX__DISKS_MAX && *at == '/' &&
+		line_take(&at, ret_note->shared[ret_note->shared_count],
+			sizeof ret_note->shared[0])) {
+		ret_note->shared_count++;
 	}
 	return *at == '\0';
 }
@@ -200,8 +210,8 @@ bool blx__note_read(const struct blx__note_dir *dir, struct blx__note *ret_note)
 /* The note goes last, so that a prober that dies here leaves work for the next one. */
 void blx__note_remove(const struct blx__note_dir *dir)
 {
-	static const char *const names[] = {BLX__NOTE_RESET, BLX__NOTE_RAISED, BLX__NOTE_MOUNTS,
-		BLX__NOTE_CAUSE, BLX__NOTE_PROBED, BLX__NOTE_ITSELF};
+	static const char *const names[] = {BLX__NOTE_RESET, BLX__NOTE_EXPOSED, BLX__NOTE_RAISED,
+		BLX__NOTE_MOUNTS, BLX__NOTE_CAUSE, BLX__NOTE_PROBED, BLX__NOTE_ITSELF};
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
 		blx__note_unset(dir, names[i]);

@@ -16,6 +16,9 @@
 #define BLX__NOTES_DIR       "notes"
 #define BLX__NOTE_CAUSE_SIZE 160
 
+/* Has room for the directory of a VM and a path below it. */
+#define BLX__NOTE_PATH_SIZE (2 * BLX__DETAIL_MAX)
+
 /* The units of the probers have this before the name of their unit. */
 #define BLX__PROBER_UNITS "blixard-prober-"
 
@@ -28,9 +31,12 @@
 #define BLX__NOTE_STOPPED "stopped" /* systemd has stopped unit and parts since it was closed */
 #define BLX__NOTE_CAUSE   "cause"   /* what the proof lacks */
 #define BLX__NOTE_RESET   "reset"   /* an entry as in guard/list.h: the host resets for this note */
+#define BLX__NOTE_EXPOSED "exposed" /* why the host does not reset for it, although it should */
 
 struct blx__note {
-	char shared_path[PATH_MAX];                         /* empty: the unit has no shared data */
+	/* Absolute paths of the shared data: directories, images and block devices. */
+	char shared[BLX__DISKS_MAX][BLX__NOTE_PATH_SIZE];
+	size_t shared_count;
 	char drbd[BLX_UNIT_NAME_SIZE];                      /* empty: no resource */
 	char parts[BLX__PARTS_MAX + 2][BLX_UNIT_NAME_SIZE]; /* with the two implicit ones */
 	size_t count;

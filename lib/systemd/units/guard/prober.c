@@ -108,10 +108,14 @@ static bool prober_conclude(struct prober *prober, int closed_fd)
 static bool prober_seek(struct prober *prober, int closed_fd)
 {
 	uint64_t now_ns = blx__hold_boot_ns();
-	bool takes_down = prober->dead_ns != 0 && now_ns - prober->dead_ns >= SYSTEMD_TURN_NS &&
+	bool is_overdue = prober->dead_ns != 0 && now_ns - prober->dead_ns >= SYSTEMD_TURN_NS;
+	bool takes_down = is_overdue &&
 			  (prober->is_stopping || lease_has_ended(prober) || reset_impends(prober));
 	bool is_dead = false;
 
+	if (is_overdue) {
+		blx__proof_kill_shares(&prober->proof);
+	}
 	if (blx__note_read(&prober->proof.dir, &prober->note) &&
 		blx__proof_seek(&prober->proof, &prober->note, takes_down, &is_dead)) {
 		return prober_conclude(prober, closed_fd);
@@ -172,7 +176,7 @@ static int prober_init(struct prober *prober, const char *unit, blx_error *error
 	char text[4 * PATH_MAX];
 
 	proof->unit = unit;
-	proof->storage = (struct blx__storage){.mountinfo = "/proc/self/mountinfo", .fd = -1};
+	blx__storage_init(&proof->storage, "/proc/self/mountinfo");
 	(void)snprintf(own, sizeof own, BLX__PROBER_UNITS "%s", unit);
 	blx__kernel_file_read("/proc/self/cgroup", text, sizeof text);
 	if (!blx__cgroup_manager_dir(text, "/sys/fs/cgroup", own, proof->cgroup_dir)) {

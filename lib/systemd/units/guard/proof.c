@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "systemd/units/guard/proof.h"
 
+#include "store/record/service/unit_of.h"
 #include "systemd/units/guard/cgroup.h"
 #include "systemd/units/guard/role.h"
 
@@ -62,28 +63,67 @@ static bool is_dead(struct blx__proof *proof, const char *unit, bool may_start)
 	       proof_lack(proof, "%.100s has not ended", unit);
 }
 
+/* Returns false unless the unit is that of a VM. */
+static bool shares_unit_of(const struct blx__proof *proof, char ret_unit[BLX_UNIT_NAME_SIZE])
+{
+	size_t len = strlen(BLX__VM_UNIT_PREFIX);
+
+	return strncmp(proof->unit, BLX__VM_UNIT_PREFIX, len) == 0 &&
+	       snprintf(ret_unit, BLX_UNIT_NAME_SIZE, BLX__VM_SHARES_UNIT_PREFIX "%s",
+		       proof->unit + len) < BLX_UNIT_NAME_SIZE;
+}
+
+static void kill_visit(void *data, const char *unit, int slice_fd, const char *name)
+{
+	int fd = strcmp(unit, data) == 0
+			 ? openat(slice_fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+			 : -1;
+
+	if (fd >= 0) {
+		blx__cgroup_kill(fd);
+		(void)close(fd);
+	}
+}
+
+void blx__proof_kill_shares(struct blx__proof *proof)
+{
+	char shares[BLX_UNIT_NAME_SIZE];
+
+	if (shares_unit_of(proof, shares)) {
+		(void)blx__cgroup_each_service(proof->cgroup_dir, kill_visit, shares);
+	}
+}
+
+/* A virtiofsd that starts later has no guest, and writes nothing. */
 static bool parts_are_dead(struct blx__proof *proof, const struct blx__note *note)
 {
 	bool may_start = !blx__note_has(&proof->dir, BLX__NOTE_MOUNTS);
+	char shares[BLX_UNIT_NAME_SIZE];
 
 	for (size_t i = 0; i < note->count; i++) {
 		if (!is_dead(proof, note->parts[i], may_start)) {
 			return false;
 		}
 	}
-	return true;
+	return !shares_unit_of(proof, shares) || is_dead(proof, shares, false);
 }
 
 /* ---- storage -------------------------------------------------------------------- */
 
-static bool is_synced(struct blx__proof *proof, const struct blx__note *note)
+static bool is_synced(struct blx__proof *proof)
 {
-	if (note->shared_path[0] == '\0') {
-		return true;
+	for (size_t i = 0; i < BLX__DISKS_MAX; i++) {
+		const struct blx__shared *shared = &proof->storage.shared[i];
+
+		if (shared->device[0] == '\0') {
+			continue;
+		}
+		(void)proof_lack(proof, "the storage of %.100s does not answer", shared->path);
+		if (!blx__shared_sync(shared)) {
+			return proof_lack(proof, "sync %.100s: %s", shared->path, strerror(errno));
+		}
 	}
-	(void)proof_lack(proof, "the storage of %.100s does not answer", note->shared_path);
-	return blx__storage_sync(&proof->storage) ||
-	       proof_lack(proof, "sync %.100s: %s", note->shared_path, strerror(errno));
+	return true;
 }
 
 static bool is_down(struct blx__proof *proof, const struct blx__note *note, bool takes_down)
@@ -108,5 +148,5 @@ bool blx__proof_seek(
 {
 	*ret_is_dead = is_dead(proof, proof->unit, true);
 	return *ret_is_dead && (!takes_down || is_down(proof, note, true)) &&
-	       parts_are_dead(proof, note) && is_down(proof, note, false) && is_synced(proof, note);
+	       parts_are_dead(proof, note) && is_down(proof, note, false) && is_synced(proof);
 }

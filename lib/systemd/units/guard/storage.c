@@ -19,6 +19,9 @@
 
 #define DIR_FLAGS  (O_RDONLY | O_DIRECTORY | O_CLOEXEC)
 
+/* Ends a loop of symbolic links. */
+#define RESOLVE_STEPS_MAX 64
+
 /* ---- the table of mounts -------------------------------------------------------- */
 
 /* The mount that has a path. */
@@ -92,15 +95,18 @@ static bool is_own_disk(
 
 /* ---- the private copy ----------------------------------------------------------- */
 
-/* With root_squash, root may not read what the owner may. */
-static int open_as_owner(int path_fd)
+/* Opens what path_fd names. With root_squash, root may not read what the owner may. */
+static int open_as_owner(int path_fd, int flags)
 {
-	int fd = openat(path_fd, ".", DIR_FLAGS);
+	char link[40];
 	struct stat status;
+	int fd;
 
+	(void)snprintf(link, sizeof link, "/proc/self/fd/%d", path_fd);
+	fd = open(link, flags);
 	if (fd < 0 && errno == EACCES && fstat(path_fd, &status) == 0) {
 		(void)setfsuid(status.st_uid);
-		fd = openat(path_fd, ".", DIR_FLAGS);
+		fd = open(link, flags);
 		(void)setfsuid(geteuid());
 	}
 	return fd;
@@ -125,7 +131,7 @@ static int copy_open(const struct blx__note *note, const struct cover *cover)
 	int tree = copy_may_hinder(note, cover) ? -1
 						: (int)syscall(SYS_open_tree, AT_FDCWD,
 							  cover->point, CLONE_TREE | O_CLOEXEC);
-	int fd = tree >= 0 ? open_as_owner(tree) : -1;
+	int fd = tree >= 0 ? open_as_owner(tree, DIR_FLAGS) : -1;
 
 	if (tree >= 0) {
 		(void)close(tree);
@@ -133,27 +139,78 @@ static int copy_open(const struct blx__note *note, const struct cover *cover)
 	return fd;
 }
 
-/* The "." triggers an automount. A path that root cannot resolve is taken as it is. */
-static bool data_find(
-	const struct blx__storage *storage, const struct blx__note *note, struct cover *cover)
+/* Takes one step from a path that does not exist towards the directory in which it would be made.
+ */
+static void path_retreat(char path[PATH_MAX])
 {
+	char *name = strrchr(path, '/') + 1;
+	char target[PATH_MAX] = "";
+
+	if (readlink(path, target, sizeof target - 1) > 0) {
+		name = target[0] == '/' ? path : name;
+		(void)snprintf(name, PATH_MAX - (size_t)(name - path), "%s", target);
+	} else {
+		name[name > path + 1 ? -1 : 0] = '\0';
+	}
+}
+
+/* A runner creates its image only at the boot. What root may not resolve is taken as it is. */
+static bool data_find(const struct blx__storage *storage, const char *path, struct cover *cover)
+{
+	char at[PATH_MAX];
 	char inside[PATH_MAX + 2];
 	char real[PATH_MAX];
+	bool is_resolved = false;
 	bool ok;
 
-	(void)snprintf(inside, sizeof inside, "%s/.", note->shared_path);
-	(void)!access(inside, F_OK);
-	ok = cover_find(storage,
-		realpath(note->shared_path, real) != NULL ? real : note->shared_path, cover);
+	(void)snprintf(at, sizeof at, "%s", path);
+	for (int i = 0; i < RESOLVE_STEPS_MAX; i++) {
+		(void)snprintf(inside, sizeof inside, "%s/.", at);
+		(void)!access(inside, F_OK); /* triggers an automount */
+		is_resolved = realpath(at, real) != NULL;
+		if (is_resolved || errno != ENOENT) {
+			break;
+		}
+		path_retreat(at);
+	}
+	ok = cover_find(storage, is_resolved ? real : at, cover);
 	cover->path = NULL;
 	return ok;
 }
 
-static bool has_device(const struct blx__storage *storage, const char *device)
+static void shared_detach(struct blx__shared *shared)
 {
-	size_t len = strcspn(storage->found, "\n");
+	if (shared->fd >= 0) {
+		(void)close(shared->fd);
+	}
+	*shared = (struct blx__shared){.fd = -1};
+}
 
-	return len == strlen(device) && strncmp(storage->found, device, len) == 0;
+static bool shared_attach(struct blx__storage *storage, const struct blx__note *note, size_t index)
+{
+	struct blx__shared *shared = &storage->shared[index];
+	const char *path = index < note->shared_count ? note->shared[index] : "";
+	struct cover data = {.path = NULL};
+
+	if (path[0] != '\0' && !data_find(storage, path, &data)) {
+		return false;
+	}
+	if (is_own_disk(storage, note, &data)) {
+		data.device[0] = '\0';
+	}
+	/* The data has been mounted again, or the definition has another path. */
+	if (strcmp(shared->device, data.device) != 0 || strcmp(shared->path, path) != 0) {
+		if (!blx__shared_sync(shared)) {
+			return false;
+		}
+		shared_detach(shared);
+	}
+	(void)snprintf(shared->path, sizeof shared->path, "%s", path);
+	memcpy(shared->device, data.device, sizeof shared->device);
+	if (shared->device[0] != '\0' && shared->fd < 0) {
+		shared->fd = copy_open(note, &data);
+	}
+	return true;
 }
 
 static void found_add(struct blx__storage *storage, const char *line)
@@ -183,70 +240,121 @@ static bool disks_add(struct blx__storage *storage, const struct blx__note *note
 	return true;
 }
 
+void blx__storage_init(struct blx__storage *storage, const char *mountinfo)
+{
+	*storage = (struct blx__storage){.mountinfo = mountinfo};
+	for (size_t i = 0; i < BLX__DISKS_MAX; i++) {
+		storage->shared[i].fd = -1;
+	}
+}
+
 bool blx__storage_attach(struct blx__storage *storage, const struct blx__note *note)
 {
-	struct cover data = {.path = NULL};
+	char devices[BLX__DISKS_MAX * BLX__MOUNT_DEVICE_SIZE] = "";
+	char *end = devices;
 
-	if (note->shared_path[0] != '\0' && !data_find(storage, note, &data)) {
-		return false;
-	}
-	if (is_own_disk(storage, note, &data)) {
-		data.device[0] = '\0';
-	}
-	if (!has_device(storage, data.device)) { /* the data has been mounted again */
-		if (!blx__storage_sync(storage)) {
+	for (size_t i = 0; i < BLX__DISKS_MAX; i++) {
+		if (!shared_attach(storage, note, i)) {
 			return false;
 		}
-		blx__storage_detach(storage);
 	}
-	if (data.device[0] != '\0' && storage->fd < 0) {
-		storage->fd = copy_open(note, &data);
+	for (size_t i = 0; i < note->shared_count; i++) {
+		end = stpcpy(stpcpy(end, i > 0 ? "," : ""), storage->shared[i].device);
 	}
 	storage->found[0] = '\0';
-	found_add(storage, data.device);
+	found_add(storage, devices);
 	return disks_add(storage, note);
 }
 
 void blx__storage_resume(struct blx__storage *storage, const struct blx__note *note)
 {
-	struct cover data;
+	const char *at = storage->found;
 
-	if (storage->found[0] != '\0' && !has_device(storage, "") &&
-		data_find(storage, note, &data) && has_device(storage, data.device)) {
-		storage->fd = copy_open(note, &data);
+	for (size_t i = 0; i < BLX__DISKS_MAX; i++) {
+		struct blx__shared *shared = &storage->shared[i];
+		size_t len = strcspn(at, ",\n");
+		struct cover data;
+
+		(void)snprintf(shared->device, sizeof shared->device, "%.*s", (int)len, at);
+		at += len + (at[len] == ',');
+		if (i >= note->shared_count) {
+			continue;
+		}
+		memcpy(shared->path, note->shared[i], sizeof shared->path);
+		if (len > 0 && data_find(storage, shared->path, &data) &&
+			strcmp(shared->device, data.device) == 0) {
+			shared->fd = copy_open(note, &data);
+		}
 	}
 }
 
 void blx__storage_detach(struct blx__storage *storage)
 {
-	if (storage->fd >= 0) {
-		(void)close(storage->fd);
+	for (size_t i = 0; i < BLX__DISKS_MAX; i++) {
+		shared_detach(&storage->shared[i]);
 	}
-	storage->fd = -1;
 }
 
 /* ---- the checks ----------------------------------------------------------------- */
 
-/* syncfs(2) covers pages, also of mappings. It does not wait for a direct write or a rename whose
+/* Returns -1 unless the path is a block device, or an image on the file system of the copy. It
+ * opens nothing else, because that may have an effect, as for a watchdog. */
+static int disk_open(const struct blx__shared *shared)
+{
+	int path_fd = open(shared->path, O_PATH | O_CLOEXEC);
+	struct stat status;
+	struct stat root;
+	int fd = -1;
+
+	if (path_fd < 0) {
+		return -1;
+	}
+	if (fstat(path_fd, &status) == 0 && fstat(shared->fd, &root) == 0 &&
+		(S_ISBLK(status.st_mode) ||
+			(S_ISREG(status.st_mode) && status.st_dev == root.st_dev))) {
+		fd = open_as_owner(path_fd, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	}
+	(void)close(path_fd);
+	return fd;
+}
+
+/* A sync covers pages, also of mappings. It does not wait for a direct write or a rename whose
  * process was killed, and whose request still sits in a socket. But statfs(2) always asks the
  * server, behind those. A stale handle is an answer, and FUSE without its daemon writes nothing.
  *
- * An error of syncfs(2) is no proof, because the pages may be dirty again. The kernel reports a
- * lost write only once, so a later call succeeds if they are gone. */
-bool blx__storage_sync(const struct blx__storage *storage)
+ * An error of a sync is no proof, because the pages may be dirty again. The kernel reports a lost
+ * write only once, so a later call succeeds if they are gone. */
+static bool is_flushed(int fd, int (*flush)(int fd))
 {
 	struct statfs status;
 
-	if (has_device(storage, "")) {
+	return flush(fd) == 0 &&
+	       (fstatfs(fd, &status) == 0 || errno == ESTALE || errno == ENOTCONN) &&
+	       flush(fd) == 0;
+}
+
+bool blx__shared_sync(const struct blx__shared *shared)
+{
+	bool ok;
+	int errnum;
+	int fd;
+
+	if (shared->device[0] == '\0') {
 		return true;
 	}
-	if (storage->fd < 0) {
+	if (shared->fd < 0) {
 		sync(); /* reaches file systems that are mounted nowhere, too */
 		return true;
 	}
-	return syncfs(storage->fd) == 0 &&
-	       (fstatfs(storage->fd, &status) == 0 || errno == ESTALE || errno == ENOTCONN) &&
-	       syncfs(storage->fd) == 0;
+	fd = disk_open(shared);
+	if (fd < 0) {
+		return is_flushed(shared->fd, syncfs);
+	}
+	ok = is_flushed(fd, fsync);
+	errnum = errno;
+	(void)close(fd);
+	errno = errnum;
+	return ok;
 }
 
 static bool disks_are_free(const struct blx__storage *storage, char ret_cause[BLX__NOTE_CAUSE_SIZE])

@@ -197,6 +197,8 @@ struct blx__agent_entry {
 	uint64_t vm_fault_ns; /* when that was */
 	uint64_t vm_fault_of; /* the record that it is about, by created */
 	int64_t prepared;     /* the epoch whose addresses the runner has; 0: unknown */
+	bool has_disks;       /* its last start had disks, as in struct blx__unit_setup */
+	bool was_exposed;     /* the table could not protect them, at the last look */
 	struct blx__vm_job *question; /* owned, like the next; NULL: none */
 	struct blx__vm_job *move;
 	struct blx__agent_survey survey;

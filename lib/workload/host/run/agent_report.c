@@ -131,12 +131,13 @@ int blx__agent_unit_fault(const struct blx__agent_entry *entry)
 	}
 }
 
-/* The units that a VM pulls in only prepare its host. */
+/* The findings about the unit of a VM concern only its shared disks. */
 const char *blx__agent_unfenceable(const struct blx__agent_entry *entry)
 {
 	const struct blx__unit_row *row;
 
-	if (entry->wish.shared || entry->wish.vm || entry->revision == 0) {
+	if (entry->wish.shared || entry->revision == 0 ||
+		(entry->wish.vm && (!entry->has_disks || blx__agent_is_down(entry)))) {
 		return "";
 	}
 	if (entry->escape != NULL) {

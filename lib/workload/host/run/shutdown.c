@@ -7,6 +7,7 @@
 #include "workload/host/run/workload_records.h"
 #include "workload/host/run/workloads.h"
 #include "store/record/table/names.h"
+#include "systemd/units/parts.h"
 #include "systemd/units/release_time.h"
 
 #include <stdio.h>
@@ -206,8 +207,8 @@ static bool risks_reset(const struct blx__agent_entry *entry)
 {
 	const struct blx__unit_parts *parts = &entry->watch.parts;
 
-	return blx__data_risks_late_writes((enum blx__data_kind)parts->data_kind) &&
-	       !parts->allow_late_writes && !blx__agent_is_down(entry);
+	return (blx__unit_needs_reset(parts) || (entry->wish.vm && entry->has_disks)) &&
+	       !blx__agent_is_down(entry);
 }
 
 /* The time of a unit counts from the stop of its dependents. However late it is down, the

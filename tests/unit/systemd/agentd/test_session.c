@@ -488,6 +488,52 @@ Test(agentd, an_earlier_one_starts_no_unit_without_its_parts, .init = begin_with
 	cr_assert_not_null(strstr(member.done.message, "restart blixard-agentd"));
 }
 
+static void start_with_disks(const char *unit)
+{
+	static const struct blx__unit_setup setup = {.service = "web",
+		.node = "n1",
+		.exclusive = true,
+		.disks = {"/srv/web.img", "files"},
+		.disks_count = 2};
+
+	call = (struct blx__unit_call){.verb = BLX_UNIT_START,
+		.manager = "",
+		.unit = unit,
+		.setup = &setup,
+		.done = on_done};
+	units->ops->call(units, &call);
+	pipe_net_run(&net);
+}
+
+Test(agentd, the_disks_of_a_vm_arrive, .init = begin, .fini = end)
+{
+	start_with_disks("microvm@web.service");
+
+	cr_assert(host.call != NULL && host.call->setup->disks_count == 2);
+	cr_assert_str_eq(host.call->setup->disks[1], "files");
+}
+
+Test(agentd, no_other_unit_has_disks, .init = begin, .fini = end)
+{
+	start_with_disks("web.service");
+
+	cr_assert_null(host.call);
+}
+
+static void begin_without_disks(void)
+{
+	lacked_features = BLX__AGENTD_DISKS;
+	begin();
+	lacked_features = 0;
+}
+
+Test(agentd, an_earlier_one_starts_a_vm_without_its_disks, .init = begin_without_disks, .fini = end)
+{
+	start_with_disks("microvm@web.service");
+
+	cr_assert(host.call != NULL && host.call->setup->disks_count == 0);
+}
+
 static void start_copy(void)
 {
 	static const struct blx__unit_setup setup = {

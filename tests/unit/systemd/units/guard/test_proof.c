@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -36,7 +37,7 @@ static void begin(void)
 	scratch_make(dir);
 	(void)snprintf(mountinfo, sizeof mountinfo, "%s/mountinfo", dir);
 	(void)snprintf(proof.cgroup_dir, sizeof proof.cgroup_dir, "%s", dir);
-	proof.storage = (struct blx__storage){.mountinfo = mountinfo, .fd = -1};
+	blx__storage_init(&proof.storage, mountinfo);
 	put(".", "mountinfo", ROOT);
 	cr_assert_eq(blx__note_open(blx__note_dir(&proof.dir, dir, proof.unit), &note, NULL), 0);
 }
@@ -93,11 +94,75 @@ Test(proof, a_part_must_be_unmounted, .init = begin, .fini = end)
 
 Test(proof, a_failed_sync_is_no_proof, .init = begin, .fini = end)
 {
-	(void)strcpy(note.shared_path, "/srv/db");
-	(void)strcpy(proof.storage.found, "0:40\n");
-	proof.storage.fd = open(dir, O_PATH | O_CLOEXEC); /* syncfs(2) refuses it */
-	cr_assert_str_eq(lack(), "sync /srv/db: Bad file descriptor");
+	for (size_t i = 0; i < BLX__DISKS_MAX; i++) {
+		proof.storage.shared[i] = (struct blx__shared){.path = "/srv/db",
+			.device = "0:40",
+			.fd = open(dir, O_PATH | O_CLOEXEC)}; /* syncfs(2) refuses it */
+		cr_assert_str_eq(lack(), "sync /srv/db: Bad file descriptor");
+		blx__storage_detach(&proof.storage);
+	}
+}
+
+Test(proof, an_image_is_synced_without_its_neighbours, .init = begin, .fini = end)
+{
+	struct blx__shared *shared = &proof.storage.shared[0];
+
+	*shared = (struct blx__shared){.device = "0:40", .fd = open(dir, O_PATH | O_CLOEXEC)};
+	(void)snprintf(shared->path, sizeof shared->path, "%s/disk.img", dir);
+	cr_assert_str_neq(lack(), "", "without the image, all of its file system counts");
+	cr_assert_eq(mkfifo(shared->path, 0600), 0);
+	cr_assert_str_neq(lack(), "");
+	put(".", "disk.img", "");
+	cr_assert_str_eq(lack(), "");
 	blx__storage_detach(&proof.storage);
+}
+
+static void add_shared(const char *name)
+{
+	(void)snprintf(note.shared[note.shared_count++], sizeof note.shared[0], "%s/%s", dir, name);
+}
+
+Test(proof, each_disk_has_its_file_system_before_it_exists, .init = begin, .fini = end)
+{
+	char text[1024];
+	char real[PATH_MAX];
+
+	cr_assert_not_null(realpath(dir, real));
+	(void)snprintf(text, sizeof text,
+		ROOT "2 1 0:40 / %.300s/a rw - nfs4 s:/a rw\n"
+		     "3 1 0:41 / %.300s/b rw - nfs4 s:/b rw\n",
+		real, real);
+	put(".", "mountinfo", text);
+	put("a", "old.img", "");
+	put("b", "other", "");
+	cr_assert(chdir(dir) == 0 && symlink("b", "to-b") == 0 &&
+		  symlink("a/new.img", "to-new") == 0 && symlink("loop", "loop") == 0);
+	add_shared("a/old.img");
+	add_shared("to-b/new/new.img");
+	add_shared("to-new");
+	add_shared("loop");
+	note.count = 0;
+	cr_assert(blx__storage_attach(&proof.storage, &note));
+	cr_assert_str_eq(proof.storage.found, "0:40,0:41,0:40,8:1\n");
+
+	blx__storage_detach(&proof.storage);
+	blx__storage_resume(&proof.storage, &note);
+	cr_assert_str_eq(proof.storage.shared[1].device, "0:41");
+	cr_assert_str_eq(proof.storage.shared[4].device, "");
+	blx__storage_detach(&proof.storage);
+}
+
+Test(proof, the_virtiofsd_of_a_vm_must_have_ended, .init = begin, .fini = end)
+{
+	static const char group[] = "system.slice/microvm-virtiofsd@web.service";
+
+	put(group, "cgroup.events", "populated 1\n");
+	proof.unit = "microvm@db.service";
+	cr_assert_str_eq(lack(), "");
+	proof.unit = "microvm@web.service";
+	cr_assert_str_eq(lack(), "microvm-virtiofsd@web.service has not ended");
+	put(group, "cgroup.events", "populated 0\n");
+	cr_assert_str_eq(lack(), "");
 }
 
 /* Returns whether the prober keeps a copy of the root, if the table describes it so. */
@@ -112,7 +177,7 @@ static bool keeps_copy(const char *type, const char *source)
 	put(".", "mountinfo", line);
 	cr_assert(blx__storage_attach(&proof.storage, &note));
 	cr_assert_str_eq(proof.storage.found, "8:1\n", "the data must be synced in any case");
-	keeps = proof.storage.fd >= 0;
+	keeps = proof.storage.shared[0].fd >= 0;
 	blx__storage_detach(&proof.storage);
 	return keeps;
 }
@@ -122,7 +187,7 @@ Test(proof, no_copy_keeps_a_disk_from_a_service_part, .init = begin, .fini = end
 	bool can_copy; /* only root can */
 	glob_t devices;
 
-	(void)strcpy(note.shared_path, "/");
+	(void)strcpy(note.shared[note.shared_count++], "/");
 	note.count = 0;
 	can_copy = keeps_copy("zfs", "pool/db");
 	note.count = 1;
@@ -156,7 +221,11 @@ Test(proof, the_largest_note_is_read_back, .init = begin, .fini = end)
 {
 	static struct blx__note read;
 
-	memset(note.shared_path, 'p', sizeof note.shared_path - 1);
+	for (; note.shared_count < BLX__DISKS_MAX; note.shared_count++) {
+		memset(note.shared[note.shared_count], 'p' + (int)note.shared_count,
+			sizeof note.shared[0] - 1);
+		note.shared[note.shared_count][0] = '/';
+	}
 	memset(note.drbd, 'r', sizeof note.drbd - 1);
 	for (note.count = 0; note.count < sizeof note.parts / sizeof note.parts[0]; note.count++) {
 		memset(note.parts[note.count], 'a' + (int)note.count, sizeof note.parts[0] - 1);
@@ -164,7 +233,8 @@ Test(proof, the_largest_note_is_read_back, .init = begin, .fini = end)
 	cr_assert_eq(blx__note_amend(&proof.dir, &note, NULL), 0);
 	cr_assert(blx__note_read(&proof.dir, &read));
 	cr_assert_eq(read.count, note.count);
-	cr_assert_str_eq(read.shared_path, note.shared_path);
+	cr_assert_eq(read.shared_count, note.shared_count);
+	cr_assert_eq(memcmp(read.shared, note.shared, sizeof note.shared), 0);
 	cr_assert_str_eq(read.parts[read.count - 1], note.parts[note.count - 1]);
 	cr_assert_eq(blx__note_put(&proof.dir, BLX__NOTE_ITSELF, "/srv\n\ncut", NULL), 0);
 	cr_assert(!blx__note_read(&proof.dir, &read));
