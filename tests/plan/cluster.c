@@ -397,7 +397,8 @@ static void units_step(struct host *host)
 		if (fleet.now_ns >= host->base.hold_until_ns) {
 			guard_end_unit(unit);
 		}
-		if (!unit->changed || unit->fault == CLUSTER_BUS_STALLS) {
+		if (!unit->changed || unit->fault == CLUSTER_BUS_STALLS ||
+			(unit->fault == CLUSTER_IS_OVERLOADED && blx__unit_is_up(&unit->status))) {
 			continue;
 		}
 		unit->changed = false;

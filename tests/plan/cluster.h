@@ -24,6 +24,7 @@ enum cluster_fault {
 	CLUSTER_IS_FORBIDDEN,
 	CLUSTER_RELOADS_NOT,    /* so its gate does not take effect */
 	CLUSTER_BUS_STALLS,     /* no status arrives */
+	CLUSTER_IS_OVERLOADED,  /* likewise once it runs, and its hypervisor is still opening */
 	CLUSTER_BUS_IS_AWAY,    /* each call fails, and may not have reached systemd */
 	CLUSTER_STOP_HANGS,     /* it is deactivating until a kill */
 	CLUSTER_CALLS_WAIT,     /* systemd performs them when the fault is over */

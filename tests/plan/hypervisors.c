@@ -114,6 +114,10 @@ static int tell_status(const struct unit *unit, struct blx__vmm_call *call)
 /* Returns 1 if the call has to wait. */
 static int answer(const struct host *host, struct unit *unit, struct blx__vmm_call *call)
 {
+	if (unit->fault == CLUSTER_IS_OVERLOADED &&
+		(call->verb == BLX__VMM_WAKE || call->verb == BLX__VMM_RECEIVE)) {
+		return 1;
+	}
 	switch (call->verb) {
 	case BLX__VMM_INSPECT:
 		call->result = (struct blx__vmm_result){.hash = "h1", .booted = "h1", .key = "k"};

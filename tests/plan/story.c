@@ -753,6 +753,7 @@ static const struct {
 	{"given * is forbidden on *", CLUSTER_IS_FORBIDDEN},
 	{"given the gate of * is not loaded on *", CLUSTER_RELOADS_NOT},
 	{"when no status of * arrives on *", CLUSTER_BUS_STALLS},
+	{"given * comes up slowly on *", CLUSTER_IS_OVERLOADED},
 	{"when * fails its check on *", CLUSTER_FAILS_CHECK},
 	{"given the hypervisor of * is silent on *", CLUSTER_HIDES_STATUS},
 	{"given a firewall keeps copies of * from *", CLUSTER_DROPS_COPIES},

@@ -365,6 +365,9 @@ static void on_unit(struct blx__unit_call *call, const blx_error *error)
 		finish(job, error);
 		return;
 	}
+	if (job->unit.setup != NULL) { /* the last status may be from before the start */
+		blx__agent_forget(job->entry);
+	}
 	job->stage++;
 	next(job);
 }
@@ -537,7 +540,7 @@ static bool has_lasted(const struct blx__vm_job *job)
 {
 	const struct blx__agent_entry *entry = job->entry;
 
-	return is_settled(job) &&
+	return is_settled(job) && blx__agent_is_answered(entry) &&
 	       entry->agent->ops->mono_ns(entry->agent->data) - entry->state.up_ns >= SETTLE_NS;
 }
 
