@@ -80,6 +80,14 @@ void blx__unit_audit_init(struct blx__unit_audit *audit, const struct blx__unit_
 	blx__timer_init(&audit->timer, on_poll, audit);
 }
 
+/* The unit of a VM always pulls in others for its shares or taps, which no report mentions. */
+static bool needs_search(const struct blx__unit_audit *audit, const struct blx__unit_read *read)
+{
+	char vm[BLX_NAME_SIZE];
+
+	return read->facts.loaded.pulls_in && !blx__vm_of_unit(audit->unit, vm);
+}
+
 bool blx__unit_audit_begin(struct blx__unit_audit *audit, const struct blx__unit_read *read)
 {
 	const blx_unit_status *status = &read->status;
@@ -97,7 +105,7 @@ bool blx__unit_audit_begin(struct blx__unit_audit *audit, const struct blx__unit
 	}
 	audit->is_ending =
 		blx__unit_remains_follow(&audit->remains, audit->manager, audit->unit, read);
-	if (!read->facts.loaded.pulls_in) {
+	if (!needs_search(audit, read)) {
 		audit->pulled[0] = '\0';
 		audit->is_doubted = false;
 	} else if (audit->is_doubted && blx__mono_ms(audit->env) >= audit->search_due_ms) {
