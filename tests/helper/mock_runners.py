@@ -119,8 +119,9 @@ def qemu(m, _):
 
 
 def cloud_hypervisor(m, _):
+    memory = "shared=on" if m.shares else "mergeable=on,shared=off"
     args = ["--cpus", f"boot={m.vcpu}", "--watchdog", "--kernel", KERNEL, "--initramfs", INITRD,
-            "--cmdline", m.cmdline(), "--seccomp", "true", "--memory", f"mergeable=on,shared=off,size={m.memory}M",
+            "--cmdline", m.cmdline(), "--seccomp", "true", "--memory", f"{memory},size={m.memory}M",
             "--platform", "", "--console", "null", "--serial", "tty"]
     args += ["--balloon", "free_page_reporting=on,size=0M"] * m.balloon
     args += ["--disk", f"path={DISK},readonly=on"]
