@@ -16,14 +16,17 @@ from programs import add
 from rig import BLIXARD, each
 
 PACKAGES = ["nfs-kernel-server", "python3", "qemu-system-x86"]
-EVENTS = ["stop", "restart", "systemctl", "early_stop", "deaf", "crash", "halt", "cold", "drain", "copy_disks",
-          "reboot", "power_cut", "local_power_cut", "partition", "deaf_partition"]  # of each hypervisor
+# Of each hypervisor. In this order, a guest that has survived a fault or a move also gets a shutdown.
+EVENTS = ["stop", "deaf", "calm", "crash", "restart", "halt", "systemctl", "power_cut", "cold", "drain", "reboot",
+          "partition", "deaf_partition", "early_stop", "copy_disks", "local_power_cut"]
 PATHS = {"shared": "/srv/shared/disk.img", "local": "/srv/vms/disk.img", "share": "/srv/shared/files"}
 HERE = Path(__file__).resolve().parent
 STOP_TIMEOUT, MEMORY = 15, 160
 MODULES = ["virtio_mmio", "virtio_pci", "virtio_blk", "virtiofs", "button", "evdev"]
 # The paths that the runners of mock_runners.py name.
 KERNEL, INITRD, STORE_DISK = (f"/nix/store/x-{name}" for name in ("linux/bzImage", "initrd", "store-disk.erofs"))
+# A folder with runners that microvm.nix has built, and all that they need. The hosts get it as part of their /.
+RUNNERS = os.environ.get("BLX_RUNNERS")
 # The virtiofsd of Debian 12 has other options than the one of microvm.nix.
 VIRTIOFSD = """#!/bin/sh
 exec /usr/lib/qemu/virtiofsd "$1" --socket-group=kvm -o cache=none -o "source=${2#--shared-dir=}"
@@ -55,6 +58,7 @@ class Vm:
         self.path = PATHS[storage]
         self.file = self.path + "/ledger" * (storage == "share")
         self.host = rig.n1
+        self.boots_count = 0  # when the guest was last seen ready
 
     @property
     def other(self):
@@ -104,10 +108,14 @@ class Vm:
         check("kvm-vcpu" in host.run(f"ls -l /proc/$(systemctl show -P MainPID {self.unit})/fd"), f"{host} uses no KVM")
         wait_for(f"the VM to be ready on {host}", lambda: self.is_ready() and self.status()["host_node"] == host.name,
                  interval=2)
+        self.boots_count = boots
         return found
 
     def is_ready(self):
         return self.rig.n3.attempt(f"{BLIXARD} vm status {self.name}")[0] == 0
+
+    def is_stopped(self):
+        return self.status()["wanted"] == "Stopped"
 
     def start(self):
         count = len(self.boots())
@@ -143,10 +151,11 @@ class Vm:
 
 
 class Site:
-    """Each public method without arguments is an event. It begins and ends with all VMs stopped."""
+    """Each public method without arguments is an event. It may leave its guest running for the next one."""
 
     def __init__(self, rig, hypervisor):
         self.rig, self.hypervisor, self.vms = rig, hypervisor, {}
+        self.last = None  # the only VM that may run
         self.moves_live = hypervisor == "qemu"
 
     def run(self, events):
@@ -156,6 +165,11 @@ class Site:
             print(f"   {event} ...")
             getattr(self, event)()
             print(f"   {event}: {time.monotonic() - began:.0f} s")
+        self.stop_last()
+
+    def stop_last(self):
+        if self.last and not self.last.is_stopped():
+            self.last.stop()
 
     def files(self):
         system = self.rig.n1.system
@@ -172,8 +186,10 @@ class Site:
         with tarfile.open(fileobj=packed, mode="w") as tar:
             for path, content in self.files().items():
                 add(tar, path, content)
+            if RUNNERS:
+                tar.add(RUNNERS, ".")
         self.rig.serve_storage(REPLICATION)
-        each(self.rig.hosts, lambda host: host.run("""tar -x -C /
+        each(self.rig.hosts, lambda host: host.run("""tar -x --keep-directory-symlink --no-overwrite-dir -C /
             grep ' /srv/shared ' /proc/mounts | sed 's/ nfs4 .*/ nfs4 hard/' >>/etc/fstab
             module=kvm_$(grep -qw svm /proc/cpuinfo && echo amd || echo intel)
             echo $module >/etc/modules-load.d/kvm.conf; modprobe $module; udevadm settle
@@ -189,6 +205,8 @@ class Site:
         if self.hypervisor == "qemu" and vm.name != "share":
             return (f"blixard vm create {vm.name} --kernel {KERNEL} --initrd {INITRD} --memory {MEMORY} "
                     f"--image {vm.path} --append '{words}/dev/vda'")
+        if RUNNERS:
+            return f"blixard vm import-runner /nix/store/*-microvm-{self.hypervisor}-{vm.name} --name {vm.name}"
         storage = f"--share {vm.path} --append '{words}/share/ledger'" if vm.name == "share" else (
             f"--volume {vm.path} --append '{words}/dev/vdb'")
         return (f"runner=$(mock_runners.py /nix/store {vm.name} {self.hypervisor} --real --facts --memory {MEMORY} "
@@ -196,32 +214,42 @@ class Site:
                 f"blixard vm import-runner $runner --name {vm.name}")
 
     def started(self, storage="shared"):
+        if self.last and self.last.name == storage and not self.last.is_stopped():
+            self.last.wait_for_steps(self.last.boots_count)
+            return self.last
+        self.stop_last()
         if storage not in self.vms:
             vm = self.vms[storage] = Vm(self.rig, storage)
             vm.host.run(f"mkdir -p $(dirname {vm.file}); truncate -s 8M {vm.file}; chown microvm {vm.file}; sync")
             each(self.rig.hosts, lambda host: host.run(f"{self.runner_command(vm)}; sync"))
             vm.ask("import", f"--node n1 --disk {vm.path},{'local' if storage == 'local' else 'shared'} "
                              f"--cpu 100m --stop-timeout {STOP_TIMEOUT}s")
-        self.vms[storage].start()
-        return self.vms[storage]
+        self.last = self.vms[storage]
+        self.last.start()
+        return self.last
 
     def stop(self):
         self.started().stop()
 
+    def calm(self):
+        """Each query makes systemd load the unit of a VM that does not run there."""
+        host = self.started().other
+        wait_for(f"{host} to stop asking systemd about the VM", lambda: "microvm_40" not in host.run(
+            "timeout 5 busctl monitor --match type=method_call || [ $? = 124 ]"), seconds=30)
+
     def restart(self):
         vm = self.started()
         vm.boots_again(lambda: vm.ask("restart", "--wait"), vm.host)
-        vm.stop()
 
     def systemctl(self):
         vm = self.started()
         vm.boots_again(lambda: vm.host.run(f"systemctl restart {vm.unit}"), vm.host)
-        vm.stop()
 
     def early_stop(self):
         """A guest that still boots misses a button."""
         vm = self.started()
         vm.ask("restart", "--wait")
+        check(vm.boots()[vm.boots_count - 1].has_shut_down, "the guest has not had its shutdown")
         said = vm.ask("stop", "--wait")
         check("killed" not in said, said)
 
@@ -238,7 +266,6 @@ class Site:
         vm = self.started()
         for order in ["panic"] + ["poweroff"] * (self.hypervisor != "firecracker"):
             vm.boots_again(lambda order=order: vm.order(order), vm.host, is_clean=False)
-        vm.stop()
 
     def halt(self):
         vm = self.started()
@@ -246,17 +273,14 @@ class Site:
         wait_for("the halted guest not to be ready", lambda: not vm.is_ready(), seconds=120, interval=3)
         check("halted" in vm.status()["detail"], f"the cause is not told: {vm.status()}")
         vm.boots_again(lambda: vm.ask("restart", "--wait"), vm.host, is_clean=False)
-        vm.stop()
 
     def cold(self):
         vm = self.started()
         vm.boots_again(lambda: vm.ask("migrate", f"--to {vm.other} --cold --wait"), vm.other)
-        vm.stop()
 
     def live(self):
         vm = self.started()
         vm.continues(lambda: vm.ask("migrate", f"--to {vm.other} --live --wait"))
-        vm.stop()
 
     def drain(self):
         vm = self.started()
@@ -267,7 +291,6 @@ class Site:
 
         vm.continues(drain) if self.moves_live else vm.boots_again(drain, vm.other)
         self.rig.blixard(f"node undrain {host}")
-        vm.stop()
 
     def copy_disks(self):
         vm = self.started("local")
@@ -278,7 +301,7 @@ class Site:
         vm.ask("copy-disks", f"--to {vm.other} --replace")
         vm.host = vm.other
         check(vm.boots() == before, "the copy differs from the disk")
-        self.started("local").stop()
+        vm.start()
 
     def share(self):
         """virtiofsd ends with its client, so each boot needs a new one."""
@@ -294,14 +317,14 @@ class Site:
         vm = self.started()
         host = vm.host
         vm.boots_again(host.reboot, vm.other)
-        self.rejoin(host, vm)
+        self.rejoin(host)
 
     def power_cut(self):
         vm = self.started()
         host = vm.host
         vm.keeps_what_it_synced(lambda: cut_power(host), vm.other)
         host.power_on()
-        self.rejoin(host, vm)
+        self.rejoin(host)
 
     def local_power_cut(self):
         """The VM waits for its host."""
@@ -314,7 +337,6 @@ class Site:
 
         vm.keeps_what_it_synced(cut_and_boot, vm.host)
         self.rig.settle()
-        vm.stop()
 
     def partition(self, is_deaf=False):
         vm = self.started()
@@ -326,12 +348,10 @@ class Site:
         self.rig.settle()
         last_boot = vm.journal(host).rpartition("Started microvm@")[2]
         check(("is killed" in last_boot) == is_deaf, f"the journal of {host} tells the wrong end:\n{last_boot}")
-        vm.stop()
 
     def deaf_partition(self):
         self.partition(is_deaf=True)
 
-    def rejoin(self, host, vm):
+    def rejoin(self, host):
         host.wait_for_boot()
         self.rig.settle()
-        vm.stop()

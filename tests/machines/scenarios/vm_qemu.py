@@ -3,7 +3,7 @@
 import microvm
 
 PACKAGES = microvm.PACKAGES
-EVENTS = [*microvm.EVENTS, "live", "share"]
+EVENTS = ["live", *microvm.EVENTS, "share"]
 
 
 def run(rig, events):
