@@ -5,7 +5,7 @@ import re
 
 from machine import check
 
-PAGES, PAGES_A_STEP = 1024, 16
+PAGES, PAGES_A_STEP = 1024, 128
 STEPS_A_PASS = PAGES // PAGES_A_STEP  # in which the guest reads each page once
 
 

@@ -23,6 +23,7 @@ PATHS = {"shared": "/srv/shared/disk.img", "local": "/srv/vms/disk.img", "share"
 HERE = Path(__file__).resolve().parent
 STOP_TIMEOUT, MEMORY = 15, 160
 MODULES = ["virtio_mmio", "virtio_pci", "virtio_blk", "virtiofs", "button", "evdev"]
+WORDS = f"quiet {CHEAP_KERNEL} rodata=off ipv6.disable=1 8250.nr_uarts=1"  # for the guest's kernel
 # The paths that the runners of mock_runners.py name.
 KERNEL, INITRD, STORE_DISK = (f"/nix/store/x-{name}" for name in ("linux/bzImage", "initrd", "store-disk.erofs"))
 # A folder with runners that microvm.nix has built, and all that they need. The hosts get it as part of their /.
@@ -92,7 +93,7 @@ class Vm:
         wait_for(f"the guest to obey {word}", lambda: self.journal(self.host).count("guest: obeys") > before,
                  interval=1)
 
-    def wait_for_steps(self, boots, steps=5):
+    def wait_for_steps(self, boots, steps=3):
         """Until the ledger has just that many boots, and the last one has that many steps."""
         def has_them():
             found = self.boots()
@@ -101,7 +102,7 @@ class Vm:
 
         return wait_for(f"step {steps} of boot {boots}", has_them, interval=2)
 
-    def wait_for_guest(self, host, boots, steps=5):
+    def wait_for_guest(self, host, boots, steps=3):
         """Returns all boots."""
         self.host = host
         found = self.wait_for_steps(boots, steps)
@@ -201,7 +202,7 @@ class Site:
 
     def runner_command(self, vm):
         """QEMU gets its disks from "vm create". All else has the command lines of microvm.nix."""
-        words = f"quiet {CHEAP_KERNEL} ledger="
+        words = f"{WORDS} ledger="
         if self.hypervisor == "qemu" and vm.name != "share":
             return (f"blixard vm create {vm.name} --kernel {KERNEL} --initrd {INITRD} --memory {MEMORY} "
                     f"--image {vm.path} --append '{words}/dev/vda'")
@@ -220,7 +221,7 @@ class Site:
         self.stop_last()
         if storage not in self.vms:
             vm = self.vms[storage] = Vm(self.rig, storage)
-            vm.host.run(f"mkdir -p $(dirname {vm.file}); truncate -s 8M {vm.file}; chown microvm {vm.file}; sync")
+            vm.host.run(f"mkdir -p $(dirname {vm.file}); truncate -s 4M {vm.file}; chown microvm {vm.file}; sync")
             each(self.rig.hosts, lambda host: host.run(f"{self.runner_command(vm)}; sync"))
             vm.ask("import", f"--node n1 --disk {vm.path},{'local' if storage == 'local' else 'shared'} "
                              f"--cpu 100m --stop-timeout {STOP_TIMEOUT}s")

@@ -2,7 +2,7 @@
 /*
  * The only program of the microVM's guest. It keeps a ledger, which ledger.py judges.
  *
- * Five times a second it mixes some pages of its memory into a digest, writes the digest back to
+ * Twice a second it mixes some pages of its memory into a digest, writes the digest back to
  * them, and syncs "BOOT STEP DIGEST" to the first empty sector. It asks the storage for that
  * sector, so the entries of two guests would alternate. As systemd does, it powers off on the power
  * button and reboots on ctrl-alt-del. Either takes three seconds, and then adds "BOOT end".
@@ -26,8 +26,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-enum { SECTOR = 512, PAGE = 4096, PAGES = 1024, PAGES_A_STEP = 16, BUTTONS_MAX = 4 };
-enum { STEP_US = 200000, SHUTDOWN_S = 3 };
+enum { SECTOR = 512, PAGE = 4096, PAGES = 1024, PAGES_A_STEP = 128, BUTTONS_MAX = 4 };
+enum { STEP_US = 500000, SHUTDOWN_S = 3 };
 
 static _Alignas(PAGE) char sector[SECTOR];
 static _Alignas(PAGE) volatile uint64_t memory[PAGES][PAGE / sizeof(uint64_t)];
@@ -183,7 +183,7 @@ int main(void)
 		(void)snprintf(entry, sizeof entry, "%" PRIx64 " %" PRIu64 " %" PRIx64 "\n", boot,
 			step, digest);
 		append(entry);
-		if (step % 10 == 0) {
+		if (step % 4 == 0) {
 			dprintf(1, "guest: synced %s", entry);
 		}
 		obey();
