@@ -11,7 +11,7 @@ import time
 from pathlib import Path
 
 import ledger
-from machine import CHEAP_KERNEL, CLUSTER, REPLICATION, check, cut_power, wait_for
+from machine import CHEAP_KERNEL, CLUSTER, PATIENCE, REPLICATION, check, cut_power, wait_for
 from programs import add
 from rig import BLIXARD, each
 
@@ -72,6 +72,10 @@ class Vm:
     def ask(self, verb, words=""):
         """Returns all that the command has printed."""
         return self.rig.blixard(f"vm {verb} {self.name} {words} 2>&1")
+
+    def define(self, stop_timeout):
+        kind = "local" if self.name == "local" else "shared"
+        self.ask("import", f"--node {self.host} --disk {self.path},{kind} --cpu 100m --stop-timeout {stop_timeout}s")
 
     def status(self):
         return self.rig.query(f"vm show {self.name}")
@@ -223,8 +227,7 @@ class Site:
             vm = self.vms[storage] = Vm(self.rig, storage)
             vm.host.run(f"mkdir -p $(dirname {vm.file}); truncate -s 4M {vm.file}; chown microvm {vm.file}; sync")
             each(self.rig.hosts, lambda host: host.run(f"{self.runner_command(vm)}; sync"))
-            vm.ask("import", f"--node n1 --disk {vm.path},{'local' if storage == 'local' else 'shared'} "
-                             f"--cpu 100m --stop-timeout {STOP_TIMEOUT}s")
+            vm.define(STOP_TIMEOUT)
         self.last = self.vms[storage]
         self.last.start()
         return self.last
@@ -247,12 +250,14 @@ class Site:
         vm.boots_again(lambda: vm.host.run(f"systemctl restart {vm.unit}"), vm.host)
 
     def early_stop(self):
-        """A guest that still boots misses a button."""
+        """A guest that still boots misses a button. Its stop timeout must outlast the boot, also on a busy machine."""
         vm = self.started()
+        vm.define(PATIENCE // 2)
         vm.ask("restart", "--wait")
         check(vm.boots()[vm.boots_count - 1].has_shut_down, "the guest has not had its shutdown")
         said = vm.ask("stop", "--wait")
         check("killed" not in said, said)
+        vm.define(STOP_TIMEOUT)
 
     def deaf(self):
         vm = self.started()
