@@ -270,6 +270,7 @@ static void on_call(struct blx__units *units, struct blx__unit_call *call)
 	message->stays = call->setup != NULL && call->setup->stays;
 	if (call->setup != NULL) {
 		message->parts = sim_parts_setup_of(&call->setup->parts);
+		message->parts.has_disks = call->setup->disks_count > 0;
 	}
 	if (call->setup != NULL && call->setup->address != NULL) {
 		(void)snprintf(

@@ -55,9 +55,13 @@ struct sim_datasets;
 struct sim_manager;
 struct sim_unit;
 
+/* The longest time for which a process lingers, unless its host has lost its storage. */
+#define SIM_LINGER_MS 8000
+
 struct sim_parts_setup {
 	bool has_units;
 	enum blx__data_kind kind;
+	bool has_disks; /* of a VM */
 };
 
 struct sim_parts {
@@ -67,6 +71,7 @@ struct sim_parts {
 	bool are_up;
 	bool has_note;
 	bool is_closed; /* the note goes as soon as the host has let go */
+	bool is_vacant; /* the unit of a VM has no process, and gets none without the gate */
 	bool is_fenced; /* the lease has ended since the last start */
 	uint64_t
 		reset_stop_ns; /* the stop timeout in a note that resets the host; 0: it does not */
@@ -391,6 +396,10 @@ void sim_parts_define(struct sim_unit *unit, struct sim_parts_setup setup);
 int sim_parts_raise(struct sim_unit *unit, const struct sim_message *message);
 /* Takes them down, as soon as the unit is. */
 void sim_parts_lower(struct sim_unit *unit);
+/* Like sim_parts_raise(), for the start of a VM. */
+void sim_parts_note_disks(struct sim_unit *unit, const struct sim_message *message);
+/* Like sim_parts_see_end(), for a guest with a shared disk, whether its host knows that or not. */
+void sim_parts_see_guest_end(struct sim_unit *unit);
 bool sim_parts_allow_start(const struct sim_unit *unit);
 /* The process of the unit has ended, and may linger. */
 void sim_parts_see_end(struct sim_unit *unit);

@@ -425,6 +425,7 @@ if plain
       'hide-reboot': ['has lost its guest', '1..3000', '--vms'],
       'forget-target': ['has failed to start it', '1..3000', '--vms'],
       'lose-kvm': ['has KVM, and the leader', '1..3000', '--vms'],
+      'no-reset@vms': ['late write', '1..60', '--vms', '--faults=isolate', '--chaos-ms=3000'],
       'no-wake': ['truth: ', '1..100', '--vms', '--faults=none'],
       'no-failover': ['recovery: ', '1..30', '--vms', '--faults=power', '--chaos-ms=3000'],
       'reboot-guest': ['harm: ', '1..30', '--vms', '--faults=kill'],

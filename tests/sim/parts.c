@@ -61,6 +61,19 @@ int sim_parts_raise(struct sim_unit *unit, const struct sim_message *message)
 	return 0;
 }
 
+void sim_parts_note_disks(struct sim_unit *unit, const struct sim_message *message)
+{
+	struct sim_parts *parts = &unit->parts;
+
+	if (!message->parts.has_disks) {
+		parts->is_closed = parts->has_note;
+	} else if (message->stays ? sim_unit_may_run(unit) : sim_unit_may_start(unit)) {
+		parts->has_note = true;
+		parts->is_closed = false;
+		parts->reset_stop_ns = message->stays ? 0 : message->stop_ns;
+	}
+}
+
 bool sim_parts_allow_start(const struct sim_unit *unit)
 {
 	const struct sim_parts *parts = &unit->parts;
@@ -80,8 +93,8 @@ void sim_parts_let_go(struct sim_unit *unit)
 {
 	struct sim_parts *parts = &unit->parts;
 
-	if (parts->has_note && parts->is_closed && !sim_unit_is_active(unit) &&
-		!sim_parts_linger(unit)) {
+	if (parts->has_note && parts->is_closed &&
+		(parts->is_vacant || !sim_unit_is_active(unit)) && !sim_parts_linger(unit)) {
 		parts_set(unit, false);
 		parts->has_note = false;
 		sim_unit_tell_soon(unit);
@@ -107,22 +120,32 @@ static void on_lingered(struct sim_event *event)
 	sim_parts_let_go(unit);
 }
 
-void sim_parts_see_end(struct sim_unit *unit)
+static void linger(struct sim_unit *unit, bool may_be_stuck)
 {
 	struct sim_manager *manager = unit->manager;
 	uint64_t for_ms = 0;
 
-	if (sim_parts_reset(unit) && sim_guard_is_ending(manager) &&
+	if (may_be_stuck && sim_guard_is_ending(manager) &&
 		sim_chance(&manager->crashes, manager->calm ? 700 : 250)) {
 		for_ms = STUCK_MS;
 	} else if (unit->parts.has_note && !manager->calm &&
 		   sim_chance(&manager->crashes, sim_guard_is_ending(manager) ? 400 : 100)) {
-		for_ms = sim_spread(&manager->crashes, 100, 8000);
+		for_ms = sim_spread(&manager->crashes, 100, SIM_LINGER_MS);
 	}
 	if (for_ms != 0) {
 		sim_tell(world_of(unit), manager->env->host.name, "  u%u lingers", unit->number);
 		sim_event_after(world_of(unit), &unit->parts.linger, for_ms * SIM_MS);
 	}
+}
+
+void sim_parts_see_end(struct sim_unit *unit)
+{
+	linger(unit, sim_parts_reset(unit));
+}
+
+void sim_parts_see_guest_end(struct sim_unit *unit)
+{
+	linger(unit, unit->parts.has_note ? sim_parts_reset(unit) : !unit->written.stays);
 }
 
 void sim_parts_lose(struct sim_unit *unit)
@@ -148,7 +171,9 @@ void sim_parts_reset_host(struct sim_unit *unit)
 	struct sim_member *member = blx__container_of(unit->manager, struct sim_member, manager);
 
 	sim_tell(world_of(unit), member->name, "resets itself for u%u", unit->number);
-	unit->manager->copies->datasets->counters[SIM_DATA_RESETS]++;
+	if (unit->manager->copies->datasets != NULL) {
+		unit->manager->copies->datasets->counters[SIM_DATA_RESETS]++;
+	}
 	sim_member_end(member, SIM_END_POWER);
 	if (!member->manager.is_off) { /* its member is gone for good */
 		sim_manager_on_end(&member->manager, true);

@@ -36,6 +36,13 @@ static void check_run(struct sim_site *site)
 		sim_fail(world, "%s runs on %c, and now on %c, too", vm->name,
 			letter_of(vm->running), letter_of(site));
 	}
+	for (unsigned i = 0; i < vm->vms->cluster->count; i++) {
+		if (i != site->host && vm->sites[i].unit != NULL &&
+			sim_parts_linger(vm->sites[i].unit)) {
+			sim_fail(world, "late write: %s runs on %c, and %c still writes", vm->name,
+				letter_of(site), letter_of(&vm->sites[i]));
+		}
+	}
 	if (process->epoch < vm->epoch) {
 		sim_fail(world, "%s runs under epoch %llu after %llu", vm->name,
 			(ull)process->epoch, (ull)vm->epoch);

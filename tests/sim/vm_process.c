@@ -175,12 +175,15 @@ void sim_process_ask_to_shut_down(struct sim_site *site)
 
 void sim_process_exit(struct sim_site *site)
 {
-	if (site->process.state != SIM_PROCESS_NONE) {
+	enum sim_process_state state = site->process.state;
+
+	if (state != SIM_PROCESS_NONE) {
 		break_copy(site);
 		sim_event_cancel(vms_of(site)->world, &site->end);
 		set_state(site, SIM_PROCESS_NONE, "has no process any more");
 		site->process = (struct sim_process){.state = SIM_PROCESS_NONE};
-		sim_vm_unit_on_exit(site);
+		sim_vm_unit_on_exit(
+			site, state != SIM_PROCESS_INCOMING && state != SIM_PROCESS_RECEIVED);
 	}
 }
 

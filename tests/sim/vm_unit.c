@@ -36,6 +36,9 @@ static void enter(struct sim_unit *unit, enum sim_site_phase phase, uint64_t del
 	sim_site_note_change(site_of(unit));
 	site_of(unit)->phase = phase;
 	unit->active = actives[phase];
+	unit->parts.is_vacant = phase == SIM_SITE_WAITING ||
+				(phase == SIM_SITE_STOPPING && site_of(unit)->process.pid == 0);
+	sim_parts_let_go(unit);
 	sim_site_note_change(site_of(unit));
 	sim_event_cancel(vms_of(unit)->world, &unit->next);
 	if (delay_ns != 0) {
@@ -56,6 +59,10 @@ static void describe(const struct sim_unit *unit, blx_unit_status *status)
 			      : site->phase != SIM_SITE_DOWN && site->phase != SIM_SITE_UP;
 	if (site->phase == SIM_SITE_WAITING) {
 		(void)strcpy(status->sub, "auto-restart");
+	}
+	if (site->phase == SIM_SITE_DOWN && unit->parts.has_note &&
+		status->active != BLX_UNIT_LOST && !sim_unit_may_run(site->unit)) {
+		status->active = BLX_UNIT_DEACTIVATING;
 	}
 }
 
@@ -80,7 +87,7 @@ static void begin_start(struct sim_unit *unit)
 		unit->active = BLX_UNIT_HAS_FAILED;
 	} else if (site->hash == 0) {
 		refuse(unit, BLX_EFAILED, "has no runner");
-	} else if (!sim_unit_may_start(unit)) {
+	} else if (!sim_unit_may_start(unit) || unit->parts.is_closed) {
 		unit->manager->copies->denied++;
 		refuse(unit, BLX_ESKIPPED, "is denied by the gate");
 	} else {
@@ -148,8 +155,14 @@ static void end_stop(struct sim_unit *unit)
 	}
 }
 
-void sim_vm_unit_on_exit(struct sim_site *site)
+void sim_vm_unit_on_exit(struct sim_site *site, bool has_written)
 {
+	if (has_written && site->phase != SIM_SITE_DOWN && site->vm->records.home == 0) {
+		sim_parts_see_guest_end(site->unit);
+	}
+	if (sim_parts_linger(site->unit) && !sim_guard_is_ending(site->unit->manager)) {
+		sim_vm_note_fault(site->vm, SIM_LINGER_MS * SIM_MS);
+	}
 	if (site->phase == SIM_SITE_STOPPING) {
 		enter(site->unit, SIM_SITE_STOPPING, SIM_MS);
 	} else if (site->phase != SIM_SITE_DOWN) {
@@ -191,6 +204,7 @@ static void perform_start(struct sim_unit *unit, struct sim_message *message)
 	unit->stop_ns = message->stop_ns;
 	unit->given_epoch = message->epoch;
 	site->starts = 0; /* each start resets a failed unit first */
+	sim_parts_note_disks(unit, message);
 	if (site->phase == SIM_SITE_UP && message->verb == BLX_UNIT_START) {
 		/* A gate that is a unit of its own is asked even then. */
 		sim_message_reply(message, sim_unit_may_run(unit) ? 0 : BLX_ESKIPPED);
@@ -209,11 +223,21 @@ static void perform_start(struct sim_unit *unit, struct sim_message *message)
 	}
 }
 
+static void close_note(struct sim_unit *unit)
+{
+	if (unit->parts.has_note) {
+		sim_parts_lower(unit);
+	}
+}
+
 /* A kill is only a signal, so systemd restarts the unit after it. */
 static void perform(struct sim_unit *unit, struct sim_message *message)
 {
 	struct sim_site *site = site_of(unit);
 
+	if (message->verb == BLX_UNIT_KILL || message->verb == BLX_UNIT_STOP) {
+		close_note(unit);
+	}
 	if (message->verb == BLX_UNIT_KILL) {
 		sim_process_exit(site);
 		sim_message_reply(message, 0);
@@ -249,12 +273,14 @@ static void allowed(struct sim_unit *unit)
 
 static void expire(struct sim_unit *unit)
 {
+	close_note(unit);
 	sim_unit_note_stop(unit, 0);
 	unit->manager->copies->guarded += stop_unasked(unit);
 }
 
 static void shut_down(struct sim_unit *unit)
 {
+	close_note(unit);
 	if (!stop_unasked(unit) && unit->again) {
 		unit->again = false;
 		sim_unit_settle(unit, BLX_ECANCELED);

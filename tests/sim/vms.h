@@ -263,7 +263,8 @@ void sim_process_recall(struct sim_site *site);
 
 extern const struct sim_unit_kind sim_vm_units;
 
-void sim_vm_unit_on_exit(struct sim_site *site);
+/* has_written: the process has run a guest, and not only received one. */
+void sim_vm_unit_on_exit(struct sim_site *site, bool has_written);
 
 /* ---- vm_helper.c ---- */
 
