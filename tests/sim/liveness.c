@@ -242,11 +242,13 @@ static void phase_poll(struct sim_liveness *liveness)
 	sim_leases_poll(liveness, step_ns);
 }
 
-static void pass(struct sim_world *world, uint64_t ns)
+static void pass(struct sim_liveness *liveness, uint64_t ns)
 {
+	struct sim_world *world = liveness->cluster->world;
 	uint64_t until_ns = world->now_ns + ns;
 
 	while (sim_world_step(world, until_ns)) {
+		sim_subjects_observe(liveness);
 	}
 }
 
@@ -264,7 +266,7 @@ void sim_liveness_run(struct sim_liveness *liveness)
 	}
 	phase_begin(liveness, sim_cluster_leader(liveness->cluster));
 	while (!world->failed && world->now_ns < liveness->gray.until_ns) {
-		pass(world, POLL_NS);
+		pass(liveness, POLL_NS);
 		phase_poll(liveness);
 	}
 	sim_tell(world, NULL, "the liveness phase ends");
@@ -272,7 +274,7 @@ void sim_liveness_run(struct sim_liveness *liveness)
 	sim_gray_end(&liveness->gray);
 	sim_subjects_end(liveness);
 	sim_leases_end(liveness);
-	pass(world, RECONNECT_NS);
+	pass(liveness, RECONNECT_NS);
 }
 
 void sim_liveness_init(

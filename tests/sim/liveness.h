@@ -87,6 +87,7 @@ struct sim_served {
 	unsigned needs;    /* the same, and all that these start after */
 	unsigned hosts;    /* a bit for each host on which it answers */
 	unsigned first_hosts;
+	unsigned recent_hosts; /* those on which it has answered since the last poll */
 	uint64_t answered_ns[SIM_HOSTS_MAX];
 	struct sim_budget downtime;
 	struct sim_budget restarts;
@@ -177,6 +178,8 @@ void sim_status_poll(struct sim_liveness *liveness, uint64_t step_ns);
 
 /* Returns a bit for each host with a service that may move. */
 unsigned sim_subjects_begin(struct sim_liveness *liveness);
+/* Call after each step of the world, because a run can begin and end between two polls. */
+void sim_subjects_observe(struct sim_liveness *liveness);
 void sim_subjects_poll(struct sim_liveness *liveness, uint64_t step_ns);
 void sim_subjects_end(struct sim_liveness *liveness);
 

@@ -244,9 +244,11 @@ static void judge_subject(struct sim_liveness *liveness, unsigned unit, uint64_t
 
 	subject->hosts = hosts;
 	for (unsigned i = 0; i < liveness->cluster->count; i++) {
-		subject->answered_ns[i] =
-			(hosts >> i & 1) != 0 ? liveness->core_ns : subject->answered_ns[i];
+		if (((hosts | subject->recent_hosts) >> i & 1) != 0) {
+			subject->answered_ns[i] = liveness->core_ns;
+		}
 	}
+	subject->recent_hosts = 0;
 	if ((started == 0 && count >= subject->wanted) || !is_owed(liveness, unit)) {
 		return;
 	}
@@ -294,6 +296,15 @@ static void judge_record(struct sim_liveness *liveness, const struct walk *walk,
 	sim_liveness_spend(liveness, SIM_FALSELY_READY, &subject->ready, step_ns, READY_NS,
 		"%s reports %s as ready on %s, where it has not answered for %llu ms", member->name,
 		walk->name, owner->name, (ull)(silent_ns / SIM_MS));
+}
+
+void sim_subjects_observe(struct sim_liveness *liveness)
+{
+	for (unsigned i = 0; i < SIM_UNITS; i++) {
+		if (liveness->subjects[i].name[0] != '\0') {
+			liveness->subjects[i].recent_hosts |= find_answering(liveness, i);
+		}
+	}
 }
 
 void sim_subjects_poll(struct sim_liveness *liveness, uint64_t step_ns)

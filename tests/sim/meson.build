@@ -313,6 +313,7 @@ foreach name, how : {
   'reuse-sharded': [['--groups', '--site', '--scenario=reuse'], false],
   'restore': [['--site', '--scenario=restore'], false],
   'restore-sharded': [['--groups', '--site', '--scenario=restore'], false],
+  'restore-liveness': [['--site', '--scenario=restore', '--liveness=any'], false],
   'stay-sharded': [['--groups', '--services', '--stay'], false],
   'copies-sharded': [['--groups', '--services', '--copies'], false],
   'groups': [['--groups'], false],
