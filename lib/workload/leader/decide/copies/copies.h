@@ -51,7 +51,7 @@ enum blx__template_role {
 	BLX__TEMPLATE_ROLES
 };
 
-/* As in the table of docs/operate/deployments.md. The first one that applies is the state. */
+/* As in the table of docs/design/services.md. The first one that applies is the state. */
 enum blx__rollout_state {
 	BLX__ROLLOUT_STOPPED,
 	BLX__ROLLOUT_PAUSED,
