@@ -300,10 +300,10 @@ BLX_API int blx_guard_kill(const char *run_dir, const char *manager, blx_error *
  * library was built without libmnl. */
 BLX_API int blx_guard_address(const char *run_dir, const char *unit, int stop_fd, blx_error *error);
 
-/* Waits for the proof that this host cannot write to the shared data or the parts of a unit any
- * more, as the process of blixard-prober-UNIT. Needs root, and hangs while the storage does. Seeks
- * the proof when the unit is stopped, the lease has expired, or stop_fd is readable (-1: no
- * descriptor), and returns 0 when it holds.
+/* Waits for the proof that this host cannot write to the shared data, the shared disks or the parts
+ * of a unit any more, as the process of blixard-prober-UNIT. Needs root, and hangs while the
+ * storage does. Seeks the proof when the unit is stopped, the lease has expired, or stop_fd is
+ * readable (-1: no descriptor), and returns 0 when it holds.
  *
  * BLX_EPERM: this process is not in that unit. */
 BLX_API int blx_guard_storage(const char *run_dir, const char *unit, int stop_fd, blx_error *error);
