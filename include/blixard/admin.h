@@ -43,8 +43,8 @@ BLX_API int blx_member_leave(blx_client *client, const blx_leave_opts *opts, blx
  *	               blx_host_drain() and blx_host_undrain() resets it
  *	zone           a string; "": none. A member that is no node takes only this key
  *	fence_agent, fence_secret, fence_options
- *	               two strings and an object, as in record.h. Each starts a new test of the
- *agent
+ *	               two strings and an object, as in record.h. Each starts a new test of
+ *	               the agent
  *
  * BLX_ENOENT: no such node. BLX_EINVAL: an unknown key, or an invalid value. BLX_ECONFLICT: the
  * record changed during each of 16 attempts. The zone of the member may be written although the

@@ -80,15 +80,19 @@ enum blx_record_kind {
 	 *	                 instead of a number lets the host assign one. A port that is "auto"
 	 *	                 reads as 0; assigned_ports has its number
 	 *	check            JSON: its health check; see below
-	 *	after            list: up to 8 services or deployments that must be ready before
-	 *	                 it starts. At a shutdown or a drain of their host, it stops first
+	 *	after            list: up to 8 services, deployments or jobs that must be ready
+	 *	                 before it starts. At a shutdown or a drain of their host, it stops
+	 *	                 first
 	 *	colocation       up to 8 services with the same one are placed and moved as one
 	 *	data             JSON: its directory (operate/data.md), as {"path": "/srv/db"},
-	 *and "shared": true, "drbd": RESOURCE or "replicated": true unless it is local;
-	 *"allow_late_writes": true. Or {"none": true} parts            list: up to 4 units that
-	 *start before it in this order, and stop after it in reverse env              JSON object:
-	 *the variables of the unit secrets          JSON object: for each credential of the unit,
-	 *the name of a secret (secret.h) files            the same, with a path below /:files
+	 *	                 and "shared": true, "drbd": RESOURCE or "replicated": true unless
+	 *	                 it is local; "allow_late_writes": true. Or {"none": true}
+	 *	parts            list: up to 4 units that start before it in this order, and stop
+	 *	                 after it in reverse
+	 *	env              JSON object: the variables of the unit
+	 *	secrets          JSON object: for each credential of the unit, the name of a secret
+	 *	                 (secret.h)
+	 *	files            the same, with a path below /:files
 	 *	enforce          list: "cpu" and "memory", if systemd is to limit the unit to them
 	 *	secret_env       list: the names among its secrets that are also variables
 	 *	state_directory  hosts make /var/lib/NAME for the user of the command
@@ -157,13 +161,15 @@ enum blx_record_kind {
 	 *	failed_at        time of the last failure
 	 *	failures_before  failures before the current owner was set
 	 *	failed_nodes     list of JSON objects with "node", "failed_at" and "detail", oldest
-	 *	                 first: up to 8 nodes that it has left after failures_max failures,
-	 *or where an attempt of its job has failed. Placement takes them last stop_agreed      the
-	 *stop_timeout when the owner was set; the fence counts with it lease_epoch      that of the
-	 *owner's node when it got the service waiver           enum blx_waiver: whether its owner
-	 *may run it without a host lease node_maintenance boolean: the owner's node is in
-	 *maintenance moved_from       the node that it had to leave, for blx_host_restore(); empty:
-	 *none start_reason     enum blx_workload_reason: why the owner of a workload has got it,
+	 *	                 first: up to 8 nodes that it has left after failures_max
+	 *	                 failures, or where an attempt of its job has failed. Placement
+	 *	                 takes them last
+	 *	stop_agreed      the stop_timeout when the owner was set; the fence counts with it
+	 *	lease_epoch      that of the owner's node when it got the service
+	 *	waiver           enum blx_waiver: whether its owner may run it without a host lease
+	 *	node_maintenance boolean: the owner's node is in maintenance
+	 *	moved_from       the node that it had to leave, for blx_host_restore(); empty: none
+	 *	start_reason     enum blx_workload_reason: why the owner of a workload has got it,
 	 *	                 unless by a migration
 	 *	start_from       the node that had that workload before; empty: none
 	 *	left             list of nodes that a shared service left and that have not
@@ -366,10 +372,10 @@ enum blx_record_kind {
 	 *	copy_error       why the copy has failed; empty: it has not
 	 *	start_failed     boolean: the cause is that the target's hypervisor has not started
 	 *	continued, rebooted
-	 *	                 booleans: the guest of a live migration runs on, on either host; or
-	 *it was lost, and the VM boots again. Neither: that is not known booted, sizes, source_key,
-	 *target_key, source_process, target_process, address what both hosts need for the copy. The
-	 *keys are public ones
+	 *	                 booleans: the guest of a live migration runs on, on either host;
+	 *	                 or it was lost, and the VM boots again. Neither: that is not known
+	 *	booted, sizes, source_key, target_key, source_process, target_process, address
+	 *	                 what both hosts need for the copy. The keys are public ones
 	 */
 	BLX_RECORD_MIGRATION = 5,
 	BLX_RECORD_MIGRATED = 6, /* /:migrated: the most recent completed ones; same fields */

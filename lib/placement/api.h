@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Converts a program's placement requests to those of plan/. */
+/* Converts a program's placement requests to those of place.h. */
 #ifndef BLX_KIT_PLACE_H
 #define BLX_KIT_PLACE_H
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs the services on a node. The agent compares what the store wants of this node with what
- * the service manager reports. It carries out the decisions of scheduler/agent, one call at a time
+ * the service manager reports. It carries out the decisions of decide/agent.h, one call at a time
  * for each unit. It writes the result back, on condition that the record is unchanged. The
  * agent makes no decisions and has no state that matters: after a restart it finds the units
  * that run.

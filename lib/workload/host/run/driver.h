@@ -2,7 +2,7 @@
 /*
  * How the agent runs one kind of service. Each kind is a systemd unit in the end, because the guard
  * and the gate work on units. A driver adds what its kind needs around the unit. It never decides
- * who may run a service: scheduler/agent does that for all kinds. Loop thread only.
+ * who may run a service: decide/agent.h does that for all kinds. Loop thread only.
  */
 #ifndef BLX_HOST_DRIVER_H
 #define BLX_HOST_DRIVER_H

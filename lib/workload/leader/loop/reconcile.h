@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The leader's control loop. Once a second, and soon after a relevant change, it pins the
- * store and runs the planners of plan/. It submits their decisions as transactions that
+ * store and runs the deciders (decide/). It submits their decisions as transactions that
  * require the state they are based on. A transaction with an outdated view fails, and the
  * next run decides again.
  *
