@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The rules of docs/operate/deployments.md, written from that page. No code of the decider is
- * used. */
+/* The rules of docs/operate/deployments.md and of the table of states in docs/design/services.md,
+ * written from those pages. No code of the decider is used. */
 #ifndef BLX_SEQUENCES_JUDGE_H
 #define BLX_SEQUENCES_JUDGE_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The table of states in docs/operate/deployments.md. "New" is the target's template, and "old" the
+ * The table of states in docs/design/services.md. "New" is the target's template, and "old" the
  * stable one.
  *
  *	state    a missing copy gets           replaces copies     a scale-down keeps
