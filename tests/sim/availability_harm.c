@@ -11,6 +11,7 @@
 #include "cluster/member/impl.h"
 #include "groups.h"
 #include "listeners.h"
+#include "store/record/cluster/probation.h"
 #include "workload/member/module.h"
 #include "workload/host/decide/agent.h"
 #include "store/record/deployment/copy.h"
@@ -349,6 +350,14 @@ void sim_harm_see_service(struct sim_availability *judge, const char *name,
 	}
 }
 
+static enum sim_excuse excuse_refusal(const struct blx__host *node)
+{
+	if (node->fencing.order == BLX__FENCE_ORDER_OFF && node->fencing.claimed) {
+		return SIM_EXCUSE_FENCE_AGENT;
+	}
+	return node->probation == BLX__PROBATION_FENCING ? SIM_EXCUSE_PROBATION : SIM_JUDGED;
+}
+
 void sim_harm_see_node(
 	struct sim_availability *judge, const char *name, const struct blx__item *item)
 {
@@ -367,9 +376,8 @@ void sim_harm_see_node(
 		if (was_leaving != (judge->leaving[host->number].at_ns == ONGOING)) {
 			judge->conditions.injected_ns = now_of(judge);
 		}
-		judge->conditions.hosts[host->number].is_being_fenced =
-			is_read && node.fencing.order == BLX__FENCE_ORDER_OFF &&
-			node.fencing.claimed;
+		judge->conditions.hosts[host->number].refusal =
+			is_read ? excuse_refusal(&node) : SIM_JUDGED;
 	}
 }
 

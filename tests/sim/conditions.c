@@ -152,8 +152,8 @@ static struct sim_finding examine_host(
 		return (struct sim_finding){
 			.is = SIM_HOST_DISKLESS, .excuse = SIM_EXCUSE_BOOT_WAIT};
 	}
-	return condition->has_sound_member && condition->is_being_fenced
-		       ? erratic(SIM_EXCUSE_FENCE_AGENT)
+	return condition->has_sound_member && condition->refusal != SIM_JUDGED
+		       ? erratic(condition->refusal)
 		       : condition->member;
 }
 

@@ -44,7 +44,7 @@ struct sim_host_condition {
 	uint64_t stalled_ns;        /* since when its service manager is erratic; 0: it is not */
 	uint64_t blind_ns;          /* until then it need not have noticed that */
 	bool has_sound_member;      /* whatever its service manager does */
-	bool is_being_fenced;       /* a node has claimed the order to power it off */
+	enum sim_excuse refusal;    /* why the leader refuses its renewals, if it does */
 	unsigned incarnation;
 	char initial; /* of its name, which passes between a host and its clone */
 	uint64_t paused_until_ns;
