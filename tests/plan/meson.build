@@ -47,7 +47,7 @@ foreach name : [
     'migration-silent-target', 'orphan-placement', 'prefers-its-host', 'reassign-target-lost', 'rebalance',
     'reboot', 'recovery', 'rejoined-host',
     'region-demoted', 'region-promoted', 'region-vms',
-    'removed-host', 'restart-once', 'restart-pending', 'restart-returns',
+    'removed-host', 'restart-by-hand', 'restart-once', 'restart-pending', 'restart-returns',
     'namesake', 'namesake-data', 'namesake-failed', 'namesake-forged', 'namesake-maintenance',
     'namesake-first-start', 'namesake-upgraded', 'namesake-vm',
     'restored-adoption', 'restored-adoption-early', 'restored-adoption-reason',

@@ -5,7 +5,9 @@
 #include "core/base/assert.h"
 #include "store/record/service/explanation.h"
 #include "store/record/service/failed_nodes.h"
+#include "store/record/service/outcome.h"
 #include "store/record/service/ports.h"
+#include "store/record/service/retry.h"
 #include "store/record/service/waiver.h"
 
 #include <string.h>
@@ -79,10 +81,26 @@ void blx__service_leave(struct blx__service *service, const char *to)
 	POST(service->left_count <= BLX__VALUES_MAX);
 }
 
+/* The gate lets an exclusive unit run only under the new token, which fulfils a restart. Any host
+ * may have an old process of a shared one, from an earlier run or from its boot, and would only
+ * bind it. So the new owner owes the restart for which an operator still waits. */
+static void hand_on_restart(struct blx__service *service)
+{
+	bool is_retry = service->restart_digest == blx__retry_digest(service->restart);
+
+	if (!service->shared) {
+		service->restarted = service->restart;
+	} else if (service->restart_digest != 0 && !is_retry) {
+		if (service->restart > 0 && service->restarted >= service->restart &&
+			blx__requests_open(&service->requests, BLX_SERVICE_RUNNING) != 0) {
+			service->restarted = service->restart - 1;
+		}
+		service->restart_digest = service->restart_pid = 0;
+	}
+}
+
 void blx__service_give(struct blx__service *service, const char *node, uint64_t revision)
 {
-	bool had_left = service->left_count > 0;
-
 	PRE(service->owner[0] == '\0' || strcmp(service->owner, node) != 0);
 
 	blx__service_leave(service, node);
@@ -102,10 +120,7 @@ void blx__service_give(struct blx__service *service, const char *node, uint64_t 
 	service->stop_agreed =
 		service->stop_timeout > 0 ? service->stop_timeout : BLX__STOP_TIMEOUT_MS;
 	service->fence_agreed = service->fence_epoch = 0;
-	/* A shared service may come back to an old process, which the host would only bind. */
-	if (!had_left && service->left_count == 0) {
-		service->restarted = service->restart;
-	}
+	hand_on_restart(service);
 	service->failures_before = service->failures;
 	service->node_maintenance = 0;
 	service->waiver = blx__waiver_is_asked(service) ? BLX_WAIVER_GRANTED : BLX_WAIVER_NONE;
