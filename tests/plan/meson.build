@@ -24,7 +24,7 @@ plan_story = executable('plan-story', files('colocation.c', 'data_phrases.c', 'f
 foreach name : [
     'vip', 'vip-definition', 'vip-hosts', 'vip-rollout',
     'address', 'adoption', 'beside', 'companion', 'leftover-copy', 'leftover-none',
-    'leftover-exclusive', 'leftover-renamed',
+    'leftover-exclusive', 'leftover-renamed', 'leftover-shared',
     'adoption-again', 'adoption-no-member', 'bus-away', 'forgotten-host', 'stop-hangs', 'unclaimed-node',
     'copies-evicted', 'copies-fault-ends', 'data-rejoined', 'fence-time-reboot', 'first-start-forbidden',
     'gate-timeout', 'job-late-start',

@@ -57,12 +57,18 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 	agent->ops->wake(agent->data);
 }
 
+/* The wish of an entry without a record is only to stop the unit, which may be anyone's by now. */
+static bool has_record(const struct blx__agent_entry *entry)
+{
+	return entry->revision != 0;
+}
+
 /* Returns whether the unit must be bound to the guard now. If this host may run the service,
  * the start does that, after starting the guard. Binding a running unit to a missing guard
  * would stop it. */
 static bool is_to_be_gated(const struct blx__agent_entry *entry)
 {
-	return blx__agent_is_exclusive(&entry->wish) &&
+	return has_record(entry) && blx__agent_is_exclusive(&entry->wish) &&
 	       !(blx__agent_covers(entry) && blx__agent_wish_is_to_run(&entry->wish));
 }
 
@@ -121,11 +127,11 @@ void blx__agent_watch(struct blx__agent_entry *entry)
 		entry->silent_ns = agent->ops->mono_ns(agent->data);
 	}
 	entry->known = false;
-	entry->watch.gated = !entry->stray && is_to_be_gated(entry);
+	entry->watch.gated = is_to_be_gated(entry);
 	entry->watch.stop_timeout_ms = (uint32_t)entry->wish.stop_ms;
 	entry->watch.address =
 		entry->address[0] != '\0' && !entry->wish.shared ? entry->address : NULL;
-	entry->watch.exclusive = !entry->wish.shared && !entry->stray;
+	entry->watch.exclusive = has_record(entry) && !entry->wish.shared;
 	entry->watch.is_probe = false;
 	entry->watch.is_allowed = false;
 	entry->refused = (blx_error)BLX_ERROR_INIT;
