@@ -77,6 +77,18 @@ expect 0 "its share data is not declared" vm status defined
 expect 5 "cannot leave n1" vm migrate defined --to n2
 expect 1 "--disk .,scratch" vm can-run vfkit --node n2
 
+echo "-- a drive has one writer, and a share may have several"
+mock rival alioth --volume "$dir/shared/qemu.img"
+expect 0 "" import rival --disk "$dir/shared/qemu.img,shared"
+expect 1 "the VM s-qemu has the same disk" vm can-run rival --node n2
+expect 1 "the VM s-qemu has the same disk" vm start rival --node n2 --wait
+[ ! -s "$ledgers/rival" ] || fail "a second guest has booted from the image"
+mock reader alioth --share "$dir/shared/qemu"
+expect 0 "" import reader --disk "$dir/shared/qemu,shared"
+expect 0 "" vm can-run reader --node n2
+vm rm rival
+vm rm reader
+
 echo "-- a volume is recorded before the start has ended, so no other host creates it again"
 mute=$("$rig/../../helper/mock_runners.py" "$dir/store" mute qemu --volume var.img) # QMP does not answer
 for i in 1 2; do host_in $i "$BLIXARD" vm import-runner "$mute" --name mute >/dev/null; done

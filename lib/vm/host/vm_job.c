@@ -11,6 +11,7 @@
 #include "store/record/service/unit_of.h"
 #include "store/record/service/unit_report.h"
 #include "vm/host/vm_fits.h"
+#include "vm/host/vm_rivals.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -304,6 +305,11 @@ static void on_helper(struct blx__vmm_call *call, const blx_error *error)
 	struct blx__vm_job *job = call->data;
 	char why[BLX__DETAIL_MAX];
 
+	if ((*job->stage == CHECK || job->task == BLX__VM_INSPECT) && error->code == 0 &&
+		blx__vm_job_refuse_taken_drives(job) != 0) {
+		fail(job, BLX_ENOMEM, "look for other VMs with its disks: out of memory");
+		return;
+	}
 	if (*job->stage == CHECK) {
 		blx__vm_job_note_fault(job, error->code);
 		job->fit = blx__vm_job_fit(job);

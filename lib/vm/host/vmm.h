@@ -65,7 +65,9 @@ struct blx__vmm_result {
 	char obstacle[BLX__DETAIL_MAX]; /* of a preflight: why a start would fail; empty: none */
 	char key[BLX__COPY_KEY_SIZE];
 	char sizes[BLX__DETAIL_MAX];
-	size_t interfaces;         /* for networks */
+	size_t drives_count;
+	char drives[BLX__DISKS_MAX][BLX__DETAIL_MAX]; /* writable, and with an absolute path */
+	size_t interfaces;                            /* for networks */
 	bool takes_addresses;      /* the runner gives them the values of the record */
 	bool shutdown;             /* the guest can be asked to shut down */
 	char tie[BLX__DETAIL_MAX]; /* these three as in struct blx__vm_storage */

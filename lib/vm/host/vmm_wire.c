@@ -167,6 +167,19 @@ static void get_storage(const json_t *root, struct blx__vmm_result *result)
 	}
 }
 
+static void get_drives(const json_t *paths, struct blx__vmm_result *result)
+{
+	result->drives_count = 0;
+	for (size_t i = 0; i < json_array_size(paths) && result->drives_count < BLX__DISKS_MAX;
+		i++) {
+		const char *path = json_string_value(json_array_get(paths, i));
+
+		if (path != NULL && path[0] == '/' && strlen(path) < BLX__DETAIL_MAX) {
+			memcpy(result->drives[result->drives_count++], path, strlen(path) + 1);
+		}
+	}
+}
+
 static struct blx__vmm_engine get_engine(const json_t *engine)
 {
 	char text[BLX_NAME_SIZE];
@@ -209,6 +222,7 @@ static void get_answer(const json_t *root, struct blx__vmm_result *result)
 	get_text(root, "booted", result->booted, sizeof result->booted);
 	get_text(root, "missing", result->missing, sizeof result->missing);
 	get_storage(root, result);
+	get_drives(json_object_get(root, "runner_disks"), result);
 	result->engine = get_engine(json_object_get(root, "engine"));
 	get_text(root, "stamp", result->stamp, sizeof result->stamp);
 	get_engines(root, &result->engines);
