@@ -124,6 +124,17 @@ in
     apply = own: if isFirecracker then { inherit drives; } // own else own;
   };
 
+  # cloud-hypervisor reboots a guest within its process, and connects to each virtiofsd again. But
+  # that ends with its client, and microvm.nix starts no other.
+  options.microvm.virtiofsd.package = lib.mkOption {
+    apply = own:
+      if !isEnabled || vm.hypervisor != "cloud-hypervisor" then own
+      else host.writeShellScriptBin "virtiofsd" ''
+        set -e
+        while :; do ${lib.getExe own} "$@"; done
+      '';
+  };
+
   config = lib.mkMerge [
     (lib.mkIf isEnabled {
       microvm.declaredRunner = lib.mkDefault (vm.runner.${vm.hypervisor}.overrideAttrs (old: {

@@ -14,12 +14,14 @@
 /* A guest that panics at each boot stays down. */
 #define REBOOTED_MS 15000
 #define REBOOTED    "has just rebooted"
+#define UNBOOTED    "has not been booted: its hypervisor waits for a device, such as a share"
 
 #define LINE_SIZE   64
 
 struct sample {
 	pid_t first;
 	uint64_t run_ns;
+	bool is_cloud_hypervisor;
 };
 
 static bool thread_read(pid_t pid, pid_t thread, const char *file, char ret_line[LINE_SIZE])
@@ -64,10 +66,13 @@ static void sample_by_names(struct sample *sample, pid_t pid)
 	for (const struct dirent *entry; (entry = readdir(threads)) != NULL;) {
 		pid_t thread = (pid_t)strtol(entry->d_name, NULL, 10);
 
-		if (thread != pid && thread_read(pid, thread, "comm", line) &&
-			strstr(line, "vcpu") != NULL) {
+		if (thread == pid || !thread_read(pid, thread, "comm", line)) {
+			continue;
+		}
+		if (strstr(line, "vcpu") != NULL) {
 			sample_add(sample, pid, thread);
 		}
+		sample->is_cloud_hypervisor |= strcmp(line, "vmm\n") == 0;
 	}
 	(void)closedir(threads);
 }
@@ -100,6 +105,9 @@ const char *vcpus_poll(struct vcpus *vcpus, const json_t *cpus, int64_t at_ms)
 		}
 		vcpus->first = sample.first;
 		vcpus->run_ns = sample.run_ns;
+	}
+	if (sample.first == 0 && sample.is_cloud_hypervisor) {
+		return UNBOOTED;
 	}
 	return at_ms >= vcpus->halted_ms ? HALTED : at_ms < vcpus->rebooted_ms ? REBOOTED : "";
 }

@@ -3,7 +3,7 @@
  * Notices a guest that is down although its hypervisor runs on. No hypervisor reports that, but the
  * threads of its vCPUs show it. An idle Linux still wakes for its timers every few seconds, whereas
  * a halted one never does. And cloud-hypervisor, which reboots a guest within its process, makes
- * new threads for that.
+ * new threads for that, and has none while it waits for a device.
  */
 #ifndef BLX_HELPER_VCPUS_H
 #define BLX_HELPER_VCPUS_H

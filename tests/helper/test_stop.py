@@ -3,6 +3,7 @@
 import os
 import signal
 import subprocess
+import sys
 import unittest
 
 import mock_runners
@@ -118,6 +119,17 @@ class Down(WithGuest):
             return waiting.answer()["paused"] == "has just rebooted"
 
         until(is_noticed)
+
+    def test_a_cloud_hypervisor_that_waits_for_a_share_has_no_guest(self):
+        self.link("booted", mock_runners.write(self.root / "store", mock_runners.Machine("web", "cloud-hypervisor")))
+        waiting = self.spawn(sys.executable, "-c", """import threading
+thread = threading.Thread(target=threading.Event().wait)
+thread.start()
+with open(f"/proc/self/task/{thread.native_id}/comm", "w") as name:
+    name.write("vmm")
+""")
+        until(lambda: "has not been booted" in self.ask("status", pid=waiting.pid)["paused"])
+        self.assertTrue(self.ask("status", pid=waiting.pid)["down"])
 
     def test_a_process_without_vcpus_is_never_down(self):
         self.link("booted", mock_runners.write(self.root / "store", mock_runners.Machine("web", "crosvm")))

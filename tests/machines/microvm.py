@@ -29,8 +29,8 @@ KERNEL, INITRD, STORE_DISK = (f"/nix/store/x-{name}" for name in ("linux/bzImage
 # A folder with runners that microvm.nix has built, and all that they need. The hosts get it as part of their /.
 RUNNERS = os.environ.get("BLX_RUNNERS")
 # The virtiofsd of Debian 12 has other options than the one of microvm.nix.
-VIRTIOFSD = """#!/bin/sh
-exec /usr/lib/qemu/virtiofsd "$1" --socket-group=kvm -o cache=none -o "source=${2#--shared-dir=}"
+VIRTIOFSD = """#!/bin/sh -e
+/usr/lib/qemu/virtiofsd "$1" --socket-group=kvm -o cache=none -o "source=${2#--shared-dir=}"
 """
 
 
@@ -178,8 +178,9 @@ class Site:
 
     def files(self):
         system = self.rig.n1.system
+        again = 'exec "$0" "$@"\n' * (self.hypervisor == "cloud-hypervisor")  # as with nix/guest.nix
         files = {KERNEL: (system / "kernel").read_bytes(), INITRD: make_initrd(system), STORE_DISK: bytes(4096),
-                 "/usr/local/bin/virtiofsd": VIRTIOFSD.encode(),
+                 "/usr/local/bin/virtiofsd": (VIRTIOFSD + again).encode(),
                  "/usr/local/bin/mock_runners.py": (HERE.parent / "helper/mock_runners.py").read_bytes()}
         if self.hypervisor != "qemu":
             files[f"/usr/local/bin/{self.hypervisor}"] = Path(shutil.which(self.hypervisor)).read_bytes()
@@ -313,6 +314,9 @@ class Site:
         """virtiofsd ends with its client, so each boot needs a new one."""
         vm = self.started("share")
         vm.boots_again(lambda: vm.order("poweroff"), vm.host, is_clean=False)
+        before = vm.journal(vm.host)
+        vm.boots_again(lambda: vm.order("panic"), vm.host, is_clean=False)
+        check("Failed connecting" not in vm.journal(vm.host).removeprefix(before), "the reboot has found no virtiofsd")
         vm.boots_again(lambda: vm.host.run(f"systemctl restart {vm.unit}"), vm.host)
         vm.boots_again(lambda: vm.ask("migrate", f"--to {vm.other} --wait"), vm.other)
         vm.stop()

@@ -182,6 +182,17 @@ class Guest(unittest.TestCase):
         self.assertEqual(self.guest("defined/microvm/kernelParams", **microvm), ["i8042.nopnp=0"])
         self.assertTrue(self.facts(**microvm)["complete"])
 
+    def test_cloud_hypervisor_gets_a_virtiofsd_for_each_boot(self):
+        path, runs = "config/microvm/virtiofsd/package", self.dir / "runs"
+        own = self.dir / "virtiofsd"
+        own.write_text(f'#!/bin/sh\necho "$@" >>{runs}\n[ "$(wc -l <{runs})" -lt 3 ] || exit 7\n')
+        own.chmod(0o755)
+        script = self.guest(path, hypervisor="cloud-hypervisor", virtiofsd={"package": str(own)})["script"]
+
+        self.assertEqual(subprocess.run(["sh", "-c", script, "virtiofsd", "--tag"], check=False).returncode, 7)
+        self.assertEqual(runs.read_text(), "--tag\n" * 3)
+        self.assertEqual(self.guest(path, virtiofsd={"package": str(own)}), str(own))
+
     def test_qemu_gets_a_console_migration_and_addresses(self):
         self.assertEqual(self.facts()["abilities"],
                          {"console": True, "live": True, "balloon": False, "addresses": True})

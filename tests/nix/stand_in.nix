@@ -17,10 +17,12 @@ let
     hasInfix = part: string: replaceStrings [ part ] [ "" ] string != string;
     escapeShellArg = string: "'${replaceStrings [ "'" ] [ "'\\''" ] string}'";
     toInt = fromJSON;
+    getExe = package: package;
     inherit (builtins) concatStringsSep isBool;
   };
   pkgs = {
     writeShellScript = name: _: "/store/${name}";
+    writeShellScriptBin = _: script: { inherit script; };
     coreutils = "/store/coreutils";
     gnused = "/store/gnused";
     stdenv.hostPlatform.isAarch64 = false;
