@@ -234,6 +234,20 @@ static unsigned find_foreign(const struct sim_liveness *liveness, unsigned unit)
 	return hosts;
 }
 
+/* A host that keeps losing its lease costs a restart after each of two lapses, and then the move.
+ * The leader may learn of the second lapse only when the host has started the service again. */
+static unsigned restarts_of(const struct sim_liveness *liveness, const struct sim_served *subject)
+{
+	unsigned restarts = 0;
+
+	for (unsigned i = 0; i < liveness->cluster->count; i++) {
+		if ((subject->past_hosts >> i & 1) != 0 && !sim_gray_is_core(&liveness->gray, i)) {
+			restarts += 3;
+		}
+	}
+	return restarts > RESTARTS ? restarts : RESTARTS;
+}
+
 static void judge_subject(struct sim_liveness *liveness, unsigned unit, uint64_t step_ns)
 {
 	struct sim_served *subject = &liveness->subjects[unit];
@@ -242,6 +256,7 @@ static void judge_subject(struct sim_liveness *liveness, unsigned unit, uint64_t
 	unsigned count = (unsigned)__builtin_popcount(hosts);
 	uint64_t limit_ns = DOWNTIME_FAILOVERS * liveness->failover_ns;
 
+	subject->past_hosts |= subject->hosts;
 	subject->hosts = hosts;
 	for (unsigned i = 0; i < liveness->cluster->count; i++) {
 		if (((hosts | subject->recent_hosts) >> i & 1) != 0) {
@@ -258,9 +273,11 @@ static void judge_subject(struct sim_liveness *liveness, unsigned unit, uint64_t
 			subject->name, (ull)(limit_ns / SIM_S));
 	}
 	if (started != 0 && !subject->has_copies) {
-		sim_liveness_spend(liveness, SIM_RESTARTS, &subject->restarts, 1, RESTARTS,
+		unsigned limit = restarts_of(liveness, subject);
+
+		sim_liveness_spend(liveness, SIM_RESTARTS, &subject->restarts, 1, limit,
 			"%s may move and fits a sound host, but has restarted %u times",
-			subject->name, RESTARTS + 1);
+			subject->name, limit + 1);
 	}
 }
 
