@@ -110,7 +110,9 @@ class Vm:
         """Returns all boots."""
         self.host = host
         found = self.wait_for_steps(boots, steps)
-        check("kvm-vcpu" in host.run(f"ls -l /proc/$(systemctl show -P MainPID {self.unit})/fd"), f"{host} uses no KVM")
+        # ls fails if the hypervisor closes any of its files meanwhile.
+        files = host.attempt(f"ls -l /proc/$(systemctl show -P MainPID {self.unit})/fd")[1]
+        check("kvm-vcpu" in files, f"{host} uses no KVM")
         wait_for(f"the VM to be ready on {host}", lambda: self.is_ready() and self.status()["host_node"] == host.name,
                  interval=2)
         self.boots_count = boots
