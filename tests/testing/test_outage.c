@@ -430,12 +430,26 @@ static void forget_moves(blx_client *writer, uint32_t member)
 	rig_sleep(10 * RIG_ELECTION_MS); /* until its replicas have heard their leaders */
 }
 
+/* Returns 0 if none is known, as during a transfer. */
 static uint32_t leader_of(blx_client *client, uint32_t group)
 {
 	char path[RIG_PATH_SIZE];
+	blx_shard_location location;
 
 	rig_path_in(client, group, "/a/x", path);
-	return (uint32_t)(rig_locate(client, path).leader[1] - '0');
+	location = rig_locate(client, path);
+	return location.leader[0] != '\0' ? (uint32_t)(location.leader[1] - '0') : 0;
+}
+
+/* The leaders may also differ between two transfers of the balancer, so this looks twice. */
+static bool keep_own_leaders(blx_client *client, uint32_t a, uint32_t b)
+{
+	uint32_t of_a = leader_of(client, a);
+	uint32_t of_b = leader_of(client, b);
+
+	rig_sleep(5 * RIG_ELECTION_MS);
+	return of_a != 0 && of_b != 0 && of_a != of_b && leader_of(client, a) == of_a &&
+	       leader_of(client, b) == of_b;
 }
 
 static int open_wide(blx_client *client, blx_watch **ret_watch)
@@ -461,9 +475,8 @@ static void open_while_source_lags(bool forgets)
 	rig_shard(writer, 2, 4);
 	source = rig_locate(writer, KEY).group;
 	target = 3 - source;
-	while (leader_of(writer, source) == leader_of(writer, target)) {
+	while (!keep_own_leaders(writer, source, target)) {
 		cr_assert_lt(rig_now_ms(), 60000, "the leaders are not balanced");
-		rig_sleep(RIG_ELECTION_MS); /* between two polls */
 	}
 	member = 6 - leader_of(writer, source) - leader_of(writer, target);
 	writer = rig_open(leader_of(writer, target));
