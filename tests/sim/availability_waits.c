@@ -155,6 +155,25 @@ bool sim_service_flees(const struct sim_availability *judge, unsigned unit)
 	return gap->since_ns != 0 && (gap->causes >> SIM_CAUSE_CARRIER & 1) != 0;
 }
 
+/* A host prepares and reports a service from its own replica of that service's group. */
+static enum sim_excuse excuse_first_start(
+	const struct sim_availability *judge, const struct sim_claim *claim)
+{
+	const struct sim_conditions *conditions = &judge->conditions;
+	const struct sim_quorum *quorum = sim_shard_examine(conditions, claim->name, NULL).quorum;
+
+	if (judge->unsound_node != SIM_JUDGED) {
+		return SIM_EXCUSE_GATE;
+	}
+	for (unsigned i = 0; quorum != NULL && i < judge->cluster->count; i++) {
+		if (sim_cluster_has(judge->cluster, &judge->cluster->members[i]) &&
+			quorum->lagged_ns[i] == conditions->updated_ns) {
+			return SIM_EXCUSE_HOST_LAGS_IN_GROUP;
+		}
+	}
+	return SIM_JUDGED;
+}
+
 enum sim_excuse sim_excuse_placement(
 	const struct sim_availability *judge, const struct sim_claim *claim)
 {
@@ -180,9 +199,8 @@ enum sim_excuse sim_excuse_placement(
 	if (service->migration[0] != '\0' && !sim_service_flees(judge, claim->unit)) {
 		return SIM_EXCUSE_MIGRATION;
 	}
-	return service->reason == BLX_REASON_GATE_PENDING && judge->unsound_node != SIM_JUDGED
-		       ? SIM_EXCUSE_GATE
-		       : SIM_JUDGED;
+	return service->reason == BLX_REASON_GATE_PENDING ? excuse_first_start(judge, claim)
+							  : SIM_JUDGED;
 }
 
 enum sim_excuse sim_excuse_wait(const struct sim_availability *judge, const struct sim_claim *claim)
