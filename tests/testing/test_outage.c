@@ -447,7 +447,7 @@ static bool keep_own_leaders(blx_client *client, uint32_t a, uint32_t b)
 	uint32_t of_a = leader_of(client, a);
 	uint32_t of_b = leader_of(client, b);
 
-	rig_sleep(5 * RIG_ELECTION_MS);
+	rig_sleep(5 * RIG_ELECTION_MS); /* between the two looks */
 	return of_a != 0 && of_b != 0 && of_a != of_b && leader_of(client, a) == of_a &&
 	       leader_of(client, b) == of_b;
 }
