@@ -80,6 +80,11 @@ void blx__vm_job_resume(struct blx__vm_job *job);
 /* Ends the job with BLX_ECANCELED: at once, or when systemd has answered. */
 void blx__vm_job_cancel(struct blx__vm_job *job);
 
+/* Frees the job in a slot of an entry, or cancels it. Returns whether the slot is empty now. */
+bool blx__vm_job_drop(struct blx__vm_job **slot);
+
+/* ---- vm_inspection.c ---- */
+
 /* Checks the result of an inspection against the VM's record. copies_disks: the disks need not be
  * there yet. Returns 0, or BLX_ENOPLACE and the reason. */
 int blx__vm_job_check(
@@ -87,9 +92,6 @@ int blx__vm_job_check(
 
 /* Notes in the entry what the inspection, which has ended with that code, says for vm_fault.h. */
 void blx__vm_job_note_fault(const struct blx__vm_job *job, int code);
-
-/* Frees the job in a slot of an entry, or cancels it. Returns whether the slot is empty now. */
-bool blx__vm_job_drop(struct blx__vm_job **slot);
 
 /* ---- vm_survey.c ---- */
 
