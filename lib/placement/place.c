@@ -12,6 +12,7 @@
 #include "store/record/cluster/probation.h"
 #include "store/record/service/definition.h"
 #include "store/record/service/driver_name.h"
+#include "store/record/service/failed_nodes.h"
 #include "store/record/service/ports.h"
 
 #include <stdio.h>
@@ -19,7 +20,7 @@
 
 /* More than the rest of any score, with the penalty for a port. */
 #define FAILURE_PENALTY (INT64_C(1) << 50)
-/* Less, because a service runs at least now and then on a host that keeps losing its lease. */
+/* Less; blx__plan_failure_penalty() says which of the two comes first. */
 #define PROBATION_PENALTY (INT64_C(1) << 49)
 /* Less than that and the penalty for a port, because an emulated guest is only slow. */
 #define EMULATION_PENALTY (INT64_C(1) << 47)
@@ -227,12 +228,18 @@ static int64_t score_of_strategy(const blx_place_plan *plan, const struct blx__p
 	return share;
 }
 
+/* A host on probation keeps losing its lease now, so it comes after all nodes with an earlier
+ * failure. But a service runs there at least now and then, so it comes before them while the
+ * service goes from failure to failure. */
 int64_t blx__plan_failure_penalty(const blx_place_plan *plan, const struct blx__plan_node *node)
 {
 	size_t rank = plan->request.failed_count;
 
 	while (rank > 0 && plan->failed[rank - 1] != node->name) {
 		rank--;
+	}
+	if (blx__is_on_probation(node->probation) && !plan->request.is_failing) {
+		rank += plan->request.failed_count;
 	}
 	return (int64_t)rank * FAILURE_PENALTY;
 }
@@ -542,6 +549,7 @@ struct blx__place_request blx__place_request_of(
 		.vm = blx__vm_needs_of(service),
 		.failed = service->failed_nodes,
 		.failed_count = service->failed_nodes_count,
+		.is_failing = blx__service_has_failed_last(service),
 		.constraints = service->constraints,
 		.constraints_count = service->constraints_count};
 

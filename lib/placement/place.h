@@ -47,6 +47,7 @@ struct blx__place_request {
 	size_t constraints_count;
 	const struct blx__failed_node *failed; /* service/failed_nodes.h */
 	size_t failed_count;
+	bool is_failing; /* its last run has ended with a failure of that list */
 	struct blx__host_ports ports;
 	struct blx__data_tie data; /* zeroed: any node, as for a migration that copies the data */
 	char program[BLX__PROGRAM_ID_SIZE]; /* that the node must have; empty: none */

@@ -63,6 +63,13 @@ void blx__service_clear_failed_nodes(struct blx__service *service)
 	service->failed_nodes_count = 0;
 }
 
+bool blx__service_has_failed_last(const struct blx__service *service)
+{
+	size_t count = service->failed_nodes_count;
+
+	return count > 0 && strcmp(service->failed_nodes[count - 1].node, service->seen_node) == 0;
+}
+
 bool blx__version_failed_node(
 	const json_t *version, const char *node, struct blx__failed_node *ret_failed)
 {

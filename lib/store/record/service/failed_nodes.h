@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The nodes on which something has failed. Placement takes such a node only if no other fits, and
- * then the one with the oldest failure. So retries reach every node in turn, and nothing stays down
- * because of this list. Pure.
+ * The nodes on which something has failed. Placement takes such a node only if no sound one fits,
+ * and then the one with the oldest failure. So retries reach every node in turn, and nothing stays
+ * down because of this list. Pure.
  *
  * A service, a VM and a job have the list in the record of their service. A node leaves the list
  * when it gets the service again. The copies of a deployment come and go, so their version has the
@@ -37,6 +37,9 @@ json_t *blx__failed_node_json(const struct blx__failed_node *failed);
 void blx__service_add_failed_node(struct blx__service *service, struct blx__failed_node failed);
 void blx__service_remove_failed_node(struct blx__service *service, const char *node);
 void blx__service_clear_failed_nodes(struct blx__service *service);
+
+/* Returns whether the service has failed on the last node that it had, and no node has it since. */
+bool blx__service_has_failed_last(const struct blx__service *service);
 
 /* Reads the entry of a deployment's version. False: it has none for the node. */
 bool blx__version_failed_node(

@@ -27,14 +27,6 @@ bool blx__probation_may_move(const struct blx__scene_service *service)
 	       !service->is_unfenced && !blx__stay_awaits_host(service);
 }
 
-/* The node of a floating address follows from the copies. */
-bool blx__probation_bars_return(
-	const struct blx__scene *scene, const struct blx__scene_service *service)
-{
-	return blx__probation_may_move(service) && !service->is_vip &&
-	       blx__scene_is_on_probation(scene, service->seen_node);
-}
-
 static bool has_fixed_partner(
 	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
@@ -57,7 +49,7 @@ static bool is_tied_to_owner(
 	return blx__scene_is_colocated(scene, service) && has_fixed_partner(scene, service);
 }
 
-/* The next placement avoids the owner, too, so it chooses this node. */
+/* Placement ranks the nodes on probation last, so the best node tells. */
 bool blx__probation_has_target(
 	const struct blx__scene *scene, const struct blx__scene_service *service)
 {

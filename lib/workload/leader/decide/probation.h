@@ -40,11 +40,6 @@ bool blx__probation_may_move(const struct blx__scene_service *service);
 bool blx__probation_has_target(
 	const struct blx__scene *scene, const struct blx__scene_service *service);
 
-/* Returns whether the service should not go back to the node that it ran on last. That node ranks
- * above those on which the service has failed, so it would get back what it has just given up. */
-bool blx__probation_bars_return(
-	const struct blx__scene *scene, const struct blx__scene_service *service);
-
 /* False if there is no such node. */
 bool blx__scene_is_on_probation(const struct blx__scene *scene, const char *name);
 

@@ -166,9 +166,8 @@ static bool choose(struct placing *placing)
 
 		if (blx__colocated_is_wanted(member)) {
 			preferring = prefers ? member : preferring;
-			avoid = prefers || blx__scene_avoids_last_node(placing->scene, entry)
-					? entry->seen_node
-					: avoid;
+			avoid = prefers || blx__scene_fails_too_often(entry) ? entry->seen_node
+									     : avoid;
 			is_start = is_start || blx__scene_is_retired(entry);
 			has_last = has_last || blx__scene_last_host(entry, last);
 		}

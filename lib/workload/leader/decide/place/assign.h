@@ -4,7 +4,6 @@
 #define BLX_PLAN_ASSIGN_H
 
 #include "workload/leader/decide/hand.h"
-#include "workload/leader/decide/probation.h"
 #include "store/record/service/host_id.h"
 
 enum blx__placed {
@@ -60,13 +59,6 @@ static inline bool blx__scene_fails_too_often(const struct blx__scene_service *s
 
 	return service->failures_max > 0 && here >= service->failures_max &&
 	       here >= service->failures_before;
-}
-
-/* True if the service goes back to the node that it has lost only if no other node fits. */
-static inline bool blx__scene_avoids_last_node(
-	const struct blx__scene *scene, const struct blx__scene_service *service)
-{
-	return blx__scene_fails_too_often(service) || blx__probation_bars_return(scene, service);
 }
 
 static inline struct blx__order blx__scene_order_of(const struct blx__scene_service *service)

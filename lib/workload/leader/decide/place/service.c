@@ -360,7 +360,7 @@ static void act(const struct blx__scene *scene, const struct blx__scene_service 
 		break;
 	case BLX__ACT_PLACE:
 		needs_add(&pending->needs, service, NULL,
-			blx__scene_avoids_last_node(scene, service) ? service->seen_node : NULL);
+			blx__scene_fails_too_often(service) ? service->seen_node : NULL);
 		break;
 	case BLX__ACT_FAIL_OVER:
 		needs_add(&pending->needs, service, service->owner, service->owner);
