@@ -507,6 +507,15 @@ static size_t margin(const struct blx__disk *disk)
 	return last ? (size_t)blx__wal_reserve(disk->group->info.wal) : SMALL_ENTRY;
 }
 
+/* Another leader may have the entries that the snapshot stands for, and then offers none. */
+static bool awaits_install(const struct blx__disk *disk)
+{
+	return disk->install_ns != 0 &&
+	       blx__raft_applied(disk->group->info.raft) < disk->install_index &&
+	       blx__group_now_ns(disk->group) - disk->install_ns <
+		       (uint64_t)INSTALL_MS * BLX__NS_PER_MS;
+}
+
 /* Checks again with the size of the entry that was last refused. That entry may be unusually
  * large, so it is forgotten after LOOK_MS; smaller entries must not wait for it. */
 static bool has_place(struct blx__disk *disk)
@@ -514,10 +523,10 @@ static bool has_place(struct blx__disk *disk)
 	if (shared(disk)->budget.is_short || blx__wal_is_starved(disk->group->info.wal)) {
 		return false;
 	}
-	if (disk->install_ns != 0 && blx__group_now_ns(disk->group) - disk->install_ns <
-					     (uint64_t)INSTALL_MS * BLX__NS_PER_MS) {
+	if (awaits_install(disk)) {
 		return false;
 	}
+	disk->install_ns = 0;
 	if (disk->denied != 0 && blx__group_now_ns(disk->group) - disk->denied_ns >
 					 (uint64_t)LOOK_MS * BLX__NS_PER_MS) {
 		disk->denied = 0;
@@ -526,8 +535,9 @@ static bool has_place(struct blx__disk *disk)
 		       BLX__WAL_TIER_ALL) != BLX_ENOSPC;
 }
 
-void blx__disk_install_ended(struct blx__disk *disk, const blx_error *why)
+void blx__disk_install_ended(struct blx__disk *disk, uint64_t index, const blx_error *why)
 {
+	disk->install_index = index;
 	disk->install_ns = why != NULL ? blx__group_now_ns(disk->group) : 0;
 	if (why != NULL) {
 		(void)blx__error_set(&disk->why, BLX_ENOSPC,

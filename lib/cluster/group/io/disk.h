@@ -72,9 +72,10 @@ struct blx__disk {
 	uint64_t denied_ns;
 	/* when the leader's snapshot last failed for lack of space; 0: it fits */
 	uint64_t install_ns;
-	blx_error why; /* why the member is full */
-	bool low;      /* the free space may not suffice for log and snapshot */
-	bool late;     /* entries wait until the snapshot is written */
+	uint64_t install_index; /* of that snapshot */
+	blx_error why;          /* why the member is full */
+	bool low;               /* the free space may not suffice for log and snapshot */
+	bool late;              /* entries wait until the snapshot is written */
 	uint64_t low_below;
 	struct {
 		uint64_t id;
@@ -137,7 +138,7 @@ bool blx__disk_snapshot_waits(const struct blx__disk *disk);
 void blx__disk_snapshot_begun(struct blx__disk *disk);
 void blx__disk_snapshot_failed(struct blx__disk *disk, const blx_error *why);
 /* Installing the leader's snapshot failed for lack of space (why), or succeeded (NULL). */
-void blx__disk_install_ended(struct blx__disk *disk, const blx_error *why);
+void blx__disk_install_ended(struct blx__disk *disk, uint64_t index, const blx_error *why);
 /* Returns how many entries to keep in the log behind a snapshot. */
 unsigned blx__disk_trailing(const struct blx__disk *disk, uint64_t entries);
 

@@ -157,7 +157,8 @@ static void install_end(struct blx__install *install)
 			install->error.message);
 	}
 	if (install->code == BLX_ENOSPC && !blx__group_is_ending(io->group)) {
-		blx__disk_install_ended(&io->group->disk, &install->error);
+		blx__disk_install_ended(&io->group->disk,
+			install->message.install_snapshot.last_index, &install->error);
 	}
 	refuse_later(io, install->from, install->message.install_snapshot.last_index,
 		install->code == BLX_ENOSPC ? SPACE_PAUSE_MS : usual_pause_ms(io));
@@ -248,7 +249,7 @@ static void on_finished(struct blx__work *work)
 	io->install = NULL;
 	install_free(install);
 	io->group->counters.snapshots_installed++;
-	blx__disk_install_ended(&io->group->disk, NULL);
+	blx__disk_install_ended(&io->group->disk, message.install_snapshot.last_index, NULL);
 	blx__io_deliver(io, &message, from);
 }
 
