@@ -69,7 +69,7 @@ struct sim_status_judge {
 	struct sim_guest guest;        /* first; it asks for the health */
 	struct sim_liveness *liveness; /* borrowed */
 	uint64_t last_index[SIM_GROUPS_MAX + 1];
-	uint64_t committed_ns[SIM_GROUPS_MAX + 1]; /* when that index was first seen */
+	uint64_t committed_ns[SIM_GROUPS_MAX + 1]; /* when it last committed, or could have */
 	uint64_t due_index[SIM_HOSTS_MAX];         /* of the system group; the member lacks it */
 	uint64_t due_ns[SIM_HOSTS_MAX];            /* since when */
 	struct sim_budget current[SIM_HOSTS_MAX];

@@ -52,6 +52,21 @@ static uint64_t lag_ns(const struct sim_cluster *cluster, struct blx__group *gro
 	return lacked != NULL ? cluster->world->now_ns - lacked->first_ns : 0;
 }
 
+/* TCP can hold a write up on one lossy link, while the leader hears a majority over the others. The
+ * group could then commit, and no replica lacks anything. liveness_store.c judges that write. */
+static bool awaits_lossy_link(const struct sim_liveness *liveness, unsigned group)
+{
+	const struct sim_member *leader = sim_gray_leader(liveness->cluster, group);
+	struct blx__raft *raft;
+
+	if (leader == NULL ||
+		(liveness->gray.kinds_of[leader->number] & SIM_GRAY_LOSSY_LINKS) == 0) {
+		return false;
+	}
+	raft = blx__group_raft(sim_groups_replica(leader, group)->group);
+	return blx__raft_committed(raft) == blx__raft_last(raft);
+}
+
 /* Returns for how long a write has waited while the group has committed nothing. */
 static uint64_t stuck_ns(const struct sim_liveness *liveness, unsigned group)
 {
@@ -168,7 +183,8 @@ void sim_status_poll(struct sim_liveness *liveness, uint64_t step_ns)
 	struct sim_cluster *cluster = liveness->cluster;
 
 	for (unsigned i = 0; i <= cluster->plan->groups; i++) {
-		if (judge->last_index[i] != cluster->checks.logs[i].last_index) {
+		if (judge->last_index[i] != cluster->checks.logs[i].last_index ||
+			awaits_lossy_link(liveness, i)) {
 			judge->last_index[i] = cluster->checks.logs[i].last_index;
 			judge->committed_ns[i] = liveness->core_ns;
 		}
