@@ -79,9 +79,11 @@ static void sample_by_names(struct sample *sample, pid_t pid)
 
 void vcpus_init(struct vcpus *vcpus, pid_t pid, const char *known, int64_t at_ms)
 {
+	bool is_booting = strcmp(known, REBOOTED) == 0 || strcmp(known, UNBOOTED) == 0;
+
 	*vcpus = (struct vcpus){.pid = pid,
 		.halted_ms = at_ms + (strcmp(known, HALTED) == 0 ? 0 : HALTED_MS),
-		.rebooted_ms = at_ms + (strcmp(known, REBOOTED) == 0 ? REBOOTED_MS : 0)};
+		.rebooted_ms = at_ms + (is_booting ? REBOOTED_MS : 0)};
 }
 
 const char *vcpus_poll(struct vcpus *vcpus, const json_t *cpus, int64_t at_ms)
@@ -107,6 +109,7 @@ const char *vcpus_poll(struct vcpus *vcpus, const json_t *cpus, int64_t at_ms)
 		vcpus->run_ns = sample.run_ns;
 	}
 	if (sample.first == 0 && sample.is_cloud_hypervisor) {
+		vcpus->rebooted_ms = at_ms + REBOOTED_MS; /* the boot is yet to come */
 		return UNBOOTED;
 	}
 	return at_ms >= vcpus->halted_ms ? HALTED : at_ms < vcpus->rebooted_ms ? REBOOTED : "";

@@ -131,6 +131,12 @@ with open(f"/proc/self/task/{thread.native_id}/comm", "w") as name:
         until(lambda: "has not been booted" in self.ask("status", pid=waiting.pid)["paused"])
         self.assertTrue(self.ask("status", pid=waiting.pid)["down"])
 
+    def test_a_guest_for_which_its_hypervisor_has_waited_still_has_to_boot(self):
+        self.link("booted", mock_runners.write(self.root / "store", mock_runners.Machine("web", "cloud-hypervisor")))
+        unbooted = "has not been booted: its hypervisor waits for a device, such as a share"
+        answer = self.ask("status", pid=self.spawn("sleep", "600").pid, paused=unbooted)
+        self.assertEqual((answer["paused"], answer["down"]), ("has just rebooted", True))
+
     def test_a_process_without_vcpus_is_never_down(self):
         self.link("booted", mock_runners.write(self.root / "store", mock_runners.Machine("web", "crosvm")))
         self.assertEqual(self.ask("status", pid=self.spawn("sleep", "600").pid, paused=self.HALTED)["paused"], "")
