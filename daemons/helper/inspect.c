@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define QMP_WAIT_MS 2000
 #define COLD_SIZE   (REQUEST_MESSAGE_MAX + 1)
@@ -97,6 +98,37 @@ static int add_cold(struct vm *vm, const struct runner *current, const struct di
 	return request_results(vm->request, results);
 }
 
+static bool is_one_drive(const char *path, const char *other_path)
+{
+	struct stat own;
+	struct stat other;
+
+	if (other_path == NULL || stat(path, &own) != 0 || stat(other_path, &other) != 0) {
+		return false;
+	}
+	return S_ISBLK(own.st_mode) ? S_ISBLK(other.st_mode) && own.st_rdev == other.st_rdev
+				    : own.st_dev == other.st_dev && own.st_ino == other.st_ino;
+}
+
+static int add_taken(struct vm *vm, const struct runner *runner)
+{
+	const json_t *others = json_object_get(vm->request->body, "others");
+
+	for (size_t i = 0; i < json_array_size(others); i++) {
+		for (size_t k = 0; k < runner->facts.volumes_count; k++) {
+			const struct volume *volume = &runner->facts.volumes[k];
+
+			if (!volume->is_read_only && !volume->is_share &&
+				is_one_drive(volume->path,
+					json_string_value(json_array_get(others, i)))) {
+				return request_result(
+					vm->request, "taken", json_integer((json_int_t)i + 1));
+			}
+		}
+	}
+	return 0;
+}
+
 static int add_size(struct vm *vm, const struct runner *runner)
 {
 	const struct facts *facts = &runner->facts;
@@ -175,6 +207,9 @@ static int inspect(struct vm *vm, const struct runner *runner)
 	}
 	if (rv == 0) {
 		rv = add_size(vm, runner);
+	}
+	if (rv == 0) {
+		rv = add_taken(vm, runner);
 	}
 	if (rv == 0) {
 		rv = engine_describe(vm->request, runner, ENGINE_NOT_SEEN);

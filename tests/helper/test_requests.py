@@ -29,6 +29,16 @@ class Inspect(Bench):
             "reads_record": False, "tie": "", "refusal": "", "to_create": []})
         self.assertEqual((self.vm / "blixard-key").stat().st_mode & 0o777, 0o600)
 
+    def test_finds_its_drive_among_the_disks_of_other_machines(self):
+        other = self.vm.parent / "other"
+        other.mkdir()
+        (other / "own.img").write_bytes(b"x")
+        (other / "link.img").symlink_to(self.vm / "var.img")
+        others = ["../other/own.img", "../other/missing.img", 7]
+
+        self.assertNotIn("taken", self.ask("inspect", disks=LOCAL, others=others))
+        self.assertEqual(self.ask("inspect", disks=LOCAL, others=[*others, "../other/link.img"])["taken"], 4)
+
     def test_says_why_a_machine_moves_cold(self):
         for i, (why, changes) in enumerate({
                 "not QEMU": {"share/microvm/hypervisor": "firecracker\n"},

@@ -83,6 +83,17 @@ expect 0 "" import rival --disk "$dir/shared/qemu.img,shared"
 expect 1 "the VM s-qemu has the same disk" vm can-run rival --node n2
 expect 1 "the VM s-qemu has the same disk" vm start rival --node n2 --wait
 [ ! -s "$ledgers/rival" ] || fail "a second guest has booted from the image"
+ln -s qemu.img "$dir/shared/soft.img"
+ln "$dir/shared/qemu.img" "$dir/shared/hard.img"
+for link in soft hard; do
+	mock "$link" alioth --volume "$dir/shared/$link.img"
+	expect 0 "" import "$link" --disk "$dir/shared/$link.img,shared"
+	expect 1 "the VM s-qemu has the same disk" vm can-run "$link" --node n2
+	expect 1 "the VM s-qemu has the same disk" vm start "$link" --node n2 --wait
+	[ ! -s "$ledgers/$link" ] || fail "a second guest has booted through a $link link"
+	vm rm "$link"
+	rm "$dir/shared/$link.img"
+done
 mock reader alioth --share "$dir/shared/qemu"
 expect 0 "" import reader --disk "$dir/shared/qemu,shared"
 expect 0 "" vm can-run reader --node n2

@@ -9,7 +9,6 @@
 #include "store/record/table/fields.h"
 #include "store/record/service/unit_of.h"
 #include "vm/host/vm_fits.h"
-#include "vm/host/vm_rivals.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -59,6 +58,7 @@ static const uint8_t tasks[][10] = {
 };
 
 static void next(struct blx__vm_job *job);
+static void call_helper(struct blx__vm_job *job, enum blx__vmm_verb verb, int64_t timeout_ms);
 
 static const struct blx__item *item_of(const struct blx__tree *tree, const char *name)
 {
@@ -231,6 +231,10 @@ static void on_helper(struct blx__vmm_call *call, const blx_error *error)
 		fail(job, BLX_ENOMEM, "look for other VMs with its disks: out of memory");
 		return;
 	}
+	if (error->code == 0 && job->suspects.count > 0) {
+		call_helper(job, BLX__VMM_INSPECT, FILES_TIMEOUT_MS);
+		return;
+	}
 	if (*job->stage == CHECK) {
 		blx__vm_job_note_fault(job, error->code);
 		job->fit = blx__vm_job_fit(job);
@@ -271,6 +275,8 @@ static void call_helper(struct blx__vm_job *job, enum blx__vmm_verb verb, int64_
 		.node = job->entry->agent->node,
 		.is_survey = job->task == BLX__VM_SURVEY || *job->stage == CATCH_UP,
 		.is_preflight = job->task == BLX__VM_INSPECT,
+		.others_count = job->suspects.count,
+		.others = job->suspects.paths,
 		.epoch = job->epoch,
 		.timeout_ms = (uint32_t)timeout_ms,
 		.done = on_helper,

@@ -8,6 +8,7 @@
 #define BLX_HOST_VM_JOB_H
 
 #include "workload/host/run/agent_impl.h"
+#include "vm/host/vm_rivals.h"
 #include "vm/host/vmm.h"
 
 enum blx__vm_task {
@@ -36,6 +37,7 @@ struct blx__vm_job {
 
 	const uint8_t *stage;
 	struct blx__vmm_call helper; /* has the result of the last such call */
+	struct blx__vm_suspects suspects;
 	struct blx__unit_call unit;
 	struct blx__unit_setup setup;
 	enum {

@@ -55,6 +55,9 @@ struct blx__vmm_engine {
 	bool passes_cpu; /* with KVM, the guest sees the processor of the host */
 };
 
+/* Of a disk, as seen from the directory of another VM. */
+#define BLX__VMM_PATH_SIZE (BLX__DETAIL_MAX + BLX_NAME_SIZE + 4)
+
 struct blx__vmm_result {
 	/* of inspect */
 	char hash[BLX__HASH_SIZE];     /* of the runner that would start */
@@ -68,6 +71,7 @@ struct blx__vmm_result {
 	size_t drives_count;
 	char drives[BLX__DISKS_MAX][BLX__DETAIL_MAX]; /* writable, and with an absolute path */
 	size_t interfaces;                            /* for networks */
+	size_t taken; /* the number, from 1, of the call's other disk that is a drive; 0: none */
 	bool takes_addresses;      /* the runner gives them the values of the record */
 	bool shutdown;             /* the guest can be asked to shut down */
 	char tie[BLX__DETAIL_MAX]; /* these three as in struct blx__vm_storage */
@@ -105,6 +109,8 @@ struct blx__vmm_call {
 	const char *node;   /* this host; needed with vm */
 	bool is_survey;    /* the guest runs: inspect only its storage, and accept no other disks */
 	bool is_preflight; /* for inspect: also check what a start needs of this host */
+	size_t others_count; /* for inspect: disks of other VMs, to compare with the drives */
+	char (*others)[BLX__VMM_PATH_SIZE];
 	uint64_t epoch;
 	uint32_t timeout_ms;
 	struct blx__vmm_result result;

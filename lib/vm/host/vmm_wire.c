@@ -63,6 +63,17 @@ static int add_vm(json_t *root, const struct blx__vmm_call *call)
 			      call->is_preflight));
 }
 
+static int add_others(json_t *root, const struct blx__vmm_call *call)
+{
+	json_t *others = json_array();
+	int rv = json_object_set_new(root, "others", others);
+
+	for (size_t i = 0; rv == 0 && i < call->others_count; i++) {
+		rv = json_array_append_new(others, json_string(call->others[i]));
+	}
+	return rv;
+}
+
 static int add_migration(json_t *root, const struct blx__vmm_call *call, const char *address,
 	struct blx__vmm_ports ports)
 {
@@ -91,6 +102,7 @@ int blx__vmm_put_call(struct blx__buf *buf, const struct blx__vmm_call *call, co
 		(json_int_t)call->epoch, "timeout_ms", (json_int_t)call->timeout_ms, "paused",
 		call->paused, "stamp", call->stamp, "pid", (json_int_t)call->pid);
 	bool is_whole = root != NULL && (call->vm == NULL || add_vm(root, call) == 0) &&
+			(call->others_count == 0 || add_others(root, call) == 0) &&
 			(call->migration == NULL || add_migration(root, call, address, ports) == 0);
 	BLX__CLEANUP_FREE char *text = is_whole ? blx__json_text(root, JSON_COMPACT) : NULL;
 
@@ -223,6 +235,7 @@ static void get_answer(const json_t *root, struct blx__vmm_result *result)
 	get_text(root, "missing", result->missing, sizeof result->missing);
 	get_storage(root, result);
 	get_drives(json_object_get(root, "runner_disks"), result);
+	result->taken = (size_t)json_integer_value(json_object_get(root, "taken"));
 	result->engine = get_engine(json_object_get(root, "engine"));
 	get_text(root, "stamp", result->stamp, sizeof result->stamp);
 	get_engines(root, &result->engines);

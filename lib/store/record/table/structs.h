@@ -550,7 +550,7 @@ struct blx__vm_storage {
 	int tracked;               /* 1: a volume that is not in ids has never existed */
 	char tie[BLX__DETAIL_MAX]; /* state on that node that the definition lacks; empty: none */
 	char copied_to[BLX_NAME_SIZE]; /* has got the local disks from the cluster since then */
-	size_t ids_count;              /* only blixard-helper reads them */
+	size_t ids_count;              /* in the form of blixard-helper */
 	char ids[BLX__VOLUME_IDS_MAX][BLX_NAME_SIZE];
 };
 
