@@ -109,7 +109,7 @@ const char *vcpus_poll(struct vcpus *vcpus, const json_t *cpus, int64_t at_ms)
 		vcpus->run_ns = sample.run_ns;
 	}
 	if (sample.first == 0 && sample.is_cloud_hypervisor) {
-		vcpus->rebooted_ms = at_ms + REBOOTED_MS; /* the boot is yet to come */
+		vcpus->rebooted_ms = at_ms + REBOOTED_MS; /* it still has to boot */
 		return UNBOOTED;
 	}
 	return at_ms >= vcpus->halted_ms ? HALTED : at_ms < vcpus->rebooted_ms ? REBOOTED : "";

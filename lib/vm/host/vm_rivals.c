@@ -60,7 +60,7 @@ static void add_suspect(struct blx__vm_suspects *suspects, const char *rival, co
 static void compare(struct blx__vm_job *job, const char *rival, const struct blx__vm *other)
 {
 	struct blx__vmm_result *inspection = &job->helper.result;
-	bool is_home = strcmp(other->home, job->entry->agent->node) == 0;
+	bool is_home = blx__agent_is_node(job->entry->agent, other->home);
 	bool may_be_alias = is_suspect(other, inspection);
 
 	for (size_t k = 0; k < other->disks_count; k++) {
