@@ -12,11 +12,11 @@ extern "C" {
 #endif
 
 #define BLX_VERSION_MAJOR  0
-#define BLX_VERSION_MINOR  4
+#define BLX_VERSION_MINOR  5
 #define BLX_VERSION_PATCH  0
-#define BLX_VERSION_STRING "0.4.0"
+#define BLX_VERSION_STRING "0.5.0"
 
-/* Returns the version of the loaded library, such as "0.4.0". Safe from any thread. */
+/* Returns the version of the loaded library, such as "0.5.0". Safe from any thread. */
 BLX_API const char *blx_version(void);
 
 enum blx_log_level { BLX_LOG_ERROR = 0, BLX_LOG_WARN = 1, BLX_LOG_INFO = 2, BLX_LOG_DEBUG = 3 };

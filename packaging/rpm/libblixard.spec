@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # For Fedora: rpmbuild -bb --define "_sourcedir $PWD" packaging/rpm/libblixard.spec, with the archive that
-# "git archive --prefix libblixard-0.4.0/ -o libblixard-0.4.0.tar.gz HEAD" makes.
+# "git archive --prefix libblixard-0.5.0/ -o libblixard-0.5.0.tar.gz HEAD" makes.
 Name:           libblixard
-Version:        0.4.0
+Version:        0.5.0
 Release:        1%{?dist}
 Summary:        Replicated store for daemons that agree with their peers
 License:        Apache-2.0
