@@ -6,6 +6,7 @@
 
 #include "core/base/crc32c.h"
 #include "core/base/time.h"
+#include "store/record/vm/volume_id.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -135,24 +136,15 @@ json_t *identity_encode(const char *path, const struct identity *identity)
 
 bool identity_decode(const char *text, const char *path, struct identity *ret_identity)
 {
-	uint64_t numbers[3];
-	char *at;
-	char kind;
+	struct blx__volume_id id;
 
-	if (text == NULL || strtoull(text, &at, 16) != identity_key(path) || at[0] != ':' ||
-		at[1] == 0 || strchr("fdb", at[1]) == NULL) {
+	if (!blx__volume_id_decode(text, &id) || id.key != identity_key(path)) {
 		return false;
 	}
-	kind = at[1];
-	at += 2;
-	for (size_t i = 0; i < 3; i++) {
-		if (*at != ':') {
-			return false;
-		}
-		numbers[i] = strtoull(at + 1, &at, 16);
-	}
-	*ret_identity = (struct identity){
-		.kind = kind, .inode = numbers[0], .born_ns = numbers[1], .changed_ns = numbers[2]};
+	*ret_identity = (struct identity){.kind = id.kind,
+		.inode = id.inode,
+		.born_ns = id.born_ns,
+		.changed_ns = id.changed_ns};
 	return true;
 }
 

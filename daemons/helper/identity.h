@@ -34,7 +34,7 @@ bool identity_is_written_since(const char *path, uint64_t since_ns);
 
 uint32_t identity_key(const char *path);
 
-/* Returns a new string, or NULL without memory. lib/ops/vm/origin.c reads it, too. */
+/* Returns a new string (store/record/vm/volume_id.h), or NULL without memory. */
 json_t *identity_encode(const char *path, const struct identity *identity);
 
 /* Returns false unless text, which may be NULL, is an identity of that path. */

@@ -3,6 +3,7 @@
 import os
 import random
 import socket
+import stat
 import unittest
 
 from bench import LOCAL, RUN, SHARED, Bench
@@ -38,6 +39,15 @@ class Inspect(Bench):
 
         self.assertNotIn("taken", self.ask("inspect", disks=LOCAL, others=others))
         self.assertEqual(self.ask("inspect", disks=LOCAL, others=[*others, "../other/link.img"])["taken"], 4)
+
+    @unittest.skipUnless(os.geteuid() == 0, "a device node needs root")
+    def test_knows_a_device_by_its_number(self):
+        nodes = {"own": 0, "alias": 0, "next": 1}
+        for name, minor in nodes.items():  # a major number for local use, which has no driver
+            os.mknod(self.vm / name, stat.S_IFBLK | 0o600, os.makedev(60, minor))
+        self.link("current", self.runner("device", {"bin/microvm-run": RUN.replace("var.img", "own")}))
+
+        self.assertEqual(self.ask("inspect", others=["next", "var.img", "alias"])["taken"], 3)
 
     def test_says_why_a_machine_moves_cold(self):
         for i, (why, changes) in enumerate({

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/vm/origin.h"
 
-#include <stdlib.h>
+#include "store/record/vm/volume_id.h"
 
 /* The leader also writes the record of a new VM. */
 #define WRITE_TRIES 8
@@ -203,28 +203,9 @@ int blx__vm_origin_record(const struct vm_call *call, json_t *answers, const cha
 
 /* ---- images that the cluster has never used --------------------------------------- */
 
-/* The identity of a volume, as daemons/helper/identity.c writes it. */
-struct image {
-	uint64_t key; /* of its path */
-	uint64_t inode;
-	uint64_t changed_ns;
-};
-
-static bool image_of(const json_t *id, struct image *ret_image)
+static bool image_of(const json_t *id, struct blx__volume_id *ret_image)
 {
-	const char *text = json_string_value(id);
-	char *at;
-
-	if (text == NULL) {
-		return false;
-	}
-	ret_image->key = strtoull(text, &at, 16);
-	if (strncmp(at, ":f:", 3) != 0) {
-		return false;
-	}
-	ret_image->inode = strtoull(at + 3, NULL, 16);
-	ret_image->changed_ns = strtoull(strrchr(at, ':') + 1, NULL, 16);
-	return true;
+	return blx__volume_id_decode(json_string_value(id), ret_image) && ret_image->kind == 'f';
 }
 
 static bool has_newer_image(const json_t *runner, const json_t *than)
@@ -233,8 +214,8 @@ static bool has_newer_image(const json_t *runner, const json_t *than)
 	const json_t *known = json_object_get(than, "ids");
 
 	for (size_t i = 0; i < json_array_size(ids); i++) {
-		struct image image;
-		struct image other;
+		struct blx__volume_id image;
+		struct blx__volume_id other;
 		bool is_newer = image_of(json_array_get(ids, i), &image);
 
 		for (size_t k = 0; is_newer && k < json_array_size(known); k++) {

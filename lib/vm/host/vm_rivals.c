@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/names.h"
+#include "store/record/vm/volume_id.h"
 #include "vm/host/vm_job.h"
 
 #include <stdio.h>
@@ -19,14 +20,14 @@ static void refuse(struct blx__vmm_result *inspection, const char *rival, const 
 	blx__text_cut_whole(inspection->refusal);
 }
 
-/* An id begins with "KEY:KIND:INODE:" (daemons/helper/identity.h). A directory is no drive. */
-static bool may_be_one_drive(const char *id, const char *other_id)
+/* A directory is no drive. */
+static bool may_be_one_drive(const char *text, const char *other_text)
 {
-	const char *kind = strchr(id, ':');
-	const char *other_kind = strchr(other_id, ':');
+	struct blx__volume_id id;
+	struct blx__volume_id other;
 
-	return kind != NULL && other_kind != NULL && strlen(kind) > 3 && kind[1] != 'd' &&
-	       strncmp(kind, other_kind, 3 + strcspn(kind + 3, ":") + 1) == 0;
+	return blx__volume_id_decode(text, &id) && blx__volume_id_decode(other_text, &other) &&
+	       id.kind != 'd' && id.kind == other.kind && id.inode == other.inode;
 }
 
 static bool is_suspect(const struct blx__vm *other, const struct blx__vmm_result *inspection)

@@ -4,8 +4,9 @@
  * only a host knows which disks are drives: several guests may well write one share.
  *
  * A file can have many paths, so the helper compares the files. It is asked only about VMs with a
- * disk of the same inode number, so the hung storage of other VMs delays no start. Loop thread
- * only.
+ * disk of the same inode number, to keep the hung storage of others out of a start. Devices, and
+ * files on FUSE, CIFS or 9p, have no such number: each is compared with all of its kind, and the
+ * first start fails if one of those hangs. Loop thread only.
  */
 #ifndef BLX_HOST_VM_RIVALS_H
 #define BLX_HOST_VM_RIVALS_H
