@@ -86,7 +86,8 @@ is_behind() {
 	is_diagnosed "entries behind the leader" host_on 1
 }
 until_true 60 is_behind
-diagnosed "n2 runs, but does not answer n1 in time" host_on 1
+# The queue drops what does not fit, so the doctor may find the link slow or lossy.
+diagnosed "n2 runs, but does not answer n1 " host_on 1
 tc -n "${net}sw" qdisc del dev p2 root
 
 echo "-- a cut in one direction"
