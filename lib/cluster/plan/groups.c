@@ -516,13 +516,24 @@ static unsigned plan_rank(const struct look *look, unsigned number)
 	return blx__prefer_judge(candidates, count, leader->ranks[number]).rank;
 }
 
+/* Balance is not worth an election that has to be undone. So it moves no leadership to a member
+ * that lags, or that has come and gone. */
+static bool is_reliable(const struct look *look, unsigned number, uint64_t id)
+{
+	enum blx__standing standing = member_of(look, id)->standing;
+
+	return id == look->facts->reports[number].leader || standing == BLX__STANDING_SETTLING ||
+	       standing == BLX__STANDING_STEADY;
+}
+
 static bool may_take_over(const struct look *look, unsigned number, uint64_t id, unsigned rank)
 {
 	const struct blx__holder_facts *member = member_of(look, id);
 
 	return may_lead(look, number, id) &&
-	       (!look->facts->prefers[number] ||
-		       (member->ranks[number] == rank && member->standing == BLX__STANDING_STEADY));
+	       (look->facts->prefers[number] ? member->ranks[number] == rank &&
+						       member->standing == BLX__STANDING_STEADY
+					     : is_reliable(look, number, id));
 }
 
 /* A group changes its leader only if that narrows the gap between both members by a margin. So two
@@ -541,6 +552,8 @@ static void plan_leader(const struct look *look, const struct weights *weights, 
 	}
 	if (look->facts->prefers[number]) {
 		rank = plan_rank(look, number);
+	} else if (group->leader != 0 && !is_reliable(look, number, group->leader)) {
+		group->leader = 0;
 	}
 	if (group->leader != 0 && member_of(look, group->leader)->ranks[number] > rank) {
 		group->leader = 0;

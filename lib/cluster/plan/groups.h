@@ -21,7 +21,7 @@ struct blx__holder_facts {
 	bool is_full;    /* its disk is full or slow, or was within leader.stable_after */
 	bool is_lost;    /* for longer than groups.repair_after */
 	uint64_t region; /* likewise equal for members of one region */
-	enum blx__standing standing;    /* only if a group has preferred zones */
+	enum blx__standing standing;
 	uint8_t ranks[BLX__GROUPS_MAX]; /* of its zone for each group; 0 without preferred zones */
 };
 

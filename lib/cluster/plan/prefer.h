@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Decides when leadership moves to a preferred zone. Pure.
+ * Decides when leadership moves to a preferred zone, and whom the balance of groups may trust.
+ * Pure.
  *
  * A member takes over after it has been healthy for two seconds. It must be healthy for
  * leader.stable_after instead if its zone is on probation:

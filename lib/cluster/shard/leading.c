@@ -110,18 +110,18 @@ static const char *place_of(const struct blx__shards *shards, uint64_t id, char 
 
 /* ---- a tick --------------------------------------------------------------------- */
 
-/* Leader only. BLX_ENOMEM. */
-static int see(
-	struct blx__shards *shards, const struct blx__member *member, struct blx__prefer_seen *seen)
+/* Without preferred zones, each member answers only for itself. Leader only. BLX_ENOMEM. */
+static int see(struct blx__shards *shards, const struct blx__member *member, bool by_zone,
+	struct blx__prefer_seen *seen)
 {
 	struct blx__group *system = shards->system;
 	bool is_self = member->id == blx__group_own_id(system);
 	char zone[BLX_NAME_SIZE];
 
-	if (blx__zone_of(tree_of(shards), member->name, zone) != 0) {
+	if (by_zone && blx__zone_of(tree_of(shards), member->name, zone) != 0) {
 		return BLX_ENOMEM;
 	}
-	seen->zone = blx__shard_hash(zone, strlen(zone));
+	seen->zone = by_zone ? blx__shard_hash(zone, strlen(zone)) : member->id;
 	seen->is_up = blx__group_reaches(system, member->id);
 	seen->is_fit =
 		!blx__disk_is_unfit(system, member->id) &&
@@ -154,13 +154,9 @@ void blx__leading_tick(struct blx__shards *shards)
 	struct blx__group *system = shards->system;
 	const struct blx__members *members = blx__group_members(system);
 	struct blx__prefer_facts facts = {.members = leading->seen, .count = members->count};
+	bool prefers = blx__preference_exists(tree_of(shards));
 	unsigned i;
 
-	if (!blx__preference_exists(tree_of(shards))) {
-		leading->prefer.count = 0;
-		leading->prefer.leader = 0;
-		return;
-	}
 	facts.now_ns = blx__group_now_ns(system);
 	facts.stable_ns = blx__setting_of(tree_of(shards), BLX__SETTING_STABLE_AFTER);
 	facts.leader = blx__group_leader(system);
@@ -168,12 +164,15 @@ void blx__leading_tick(struct blx__shards *shards)
 	blx__commit_marks_tick(&leading->marks, system);
 	for (i = 0; i < members->count; i++) {
 		leading->seen[i] = (struct blx__prefer_seen){.id = members->list[i].id};
-		if (facts.is_leader && see(shards, &members->list[i], &leading->seen[i]) != 0) {
+		if (facts.is_leader &&
+			see(shards, &members->list[i], prefers, &leading->seen[i]) != 0) {
 			return;
 		}
 	}
 	blx__prefer_observe(&leading->prefer, &facts);
-	hand_over(shards, &facts);
+	if (prefers) {
+		hand_over(shards, &facts);
+	}
 }
 
 /* ---- explaining ----------------------------------------------------------------- */

@@ -31,7 +31,7 @@ bool blx__commit_marks_reached(
 	const struct blx__commit_marks *marks, const struct blx__group *group, uint64_t id);
 
 struct blx__leading {
-	struct blx__prefer prefer; /* empty while no group has preferred zones */
+	struct blx__prefer prefer;
 	struct blx__commit_marks marks;
 	struct blx__prefer_seen seen[BLX__PREFER_MEMBERS_MAX]; /* buffer of a tick */
 };

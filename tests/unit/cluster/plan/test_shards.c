@@ -42,8 +42,11 @@ static void join(const char *zones)
 	for (; *zones != '\0'; zones++) {
 		unsigned i = facts.groups.members_count++;
 
-		members[i] = (struct blx__holder_facts){
-			.id = i + 1, .zone = (uint64_t)*zones, .may_hold = true, .is_up = true};
+		members[i] = (struct blx__holder_facts){.id = i + 1,
+			.zone = (uint64_t)*zones,
+			.may_hold = true,
+			.is_up = true,
+			.standing = BLX__STANDING_STEADY};
 	}
 }
 
@@ -554,6 +557,24 @@ Test(groups, a_member_that_returns_leads_its_share_again, .init = begin, .fini =
 	(void)settle();
 	cr_assert_eq(led_by(1), 0);
 	facts.groups.may_weigh = true;
+	(void)settle();
+
+	cr_assert(led_by(1) == 4 && led_by(2) == 4 && led_by(3) == 4);
+}
+
+Test(groups, a_member_that_flaps_gets_no_group_for_the_balance, .init = begin, .fini = end)
+{
+	join("aaa");
+	want_groups(12);
+	members[0].standing = BLX__STANDING_PROBATION;
+	members[0].is_up = false;
+	facts.groups.may_weigh = true;
+	(void)settle();
+	members[0].is_up = true;
+	(void)settle();
+	cr_assert_eq(led_by(1), 0);
+
+	members[0].standing = BLX__STANDING_SETTLING;
 	(void)settle();
 
 	cr_assert(led_by(1) == 4 && led_by(2) == 4 && led_by(3) == 4);
