@@ -15,10 +15,12 @@ static bool is_on_its_way(const json_t *service)
 		       blx__field_number(service, "failures") == 0);
 }
 
-/* named has those with a finding. takes_starts: also the copies that only start give one. */
-static void check_endpoints(struct exam *exam, json_t *named, bool takes_starts)
+/* named has those with a finding. takes_starts: also the copies that only start give one. Returns
+ * whether it has left out such a copy. */
+static bool check_endpoints(struct exam *exam, json_t *named, bool takes_starts)
 {
 	const json_t *served = json_object_get(exam->survey, "served");
+	bool has_left_out = false;
 	const char *name;
 	json_t *service;
 
@@ -33,8 +35,11 @@ static void check_endpoints(struct exam *exam, json_t *named, bool takes_starts)
 			blx__findings_is_only_outdated(exam, service) ||
 			!blx__field_is(service, "wanted", "Running") ||
 			json_is_true(json_object_get(service, "withdrawn")) ||
-			json_object_get(named, own) != NULL ||
-			(is_on_its_way(service) && !takes_starts)) {
+			json_object_get(named, own) != NULL) {
+			continue;
+		}
+		if (is_on_its_way(service) && !takes_starts) {
+			has_left_out = true;
 			continue;
 		}
 		if (has_endpoint == NULL) {
@@ -54,6 +59,7 @@ static void check_endpoints(struct exam *exam, json_t *named, bool takes_starts)
 		}
 		(void)json_object_set_new(named, own, json_true());
 	}
+	return has_left_out;
 }
 
 /* A service that is not ready has a finding of its own. Nothing else says that all copies are. */
@@ -61,8 +67,9 @@ void blx__findings_check_endpoints(struct exam *exam)
 {
 	json_t *named = json_object();
 
-	check_endpoints(exam, named, false);
-	check_endpoints(exam, named, true);
+	if (check_endpoints(exam, named, false)) {
+		(void)check_endpoints(exam, named, true);
+	}
 	json_decref(named);
 }
 

@@ -37,11 +37,15 @@ static json_t *least_copies(struct exam *exam, json_t *services, const json_t *u
 	json_object_foreach(services, name, service)
 	{
 		char buffer[BLX_NAME_SIZE];
-		const char *of = blx__summary_served_name(name, service, buffer);
-		const char *known = blx__field_string(least, of);
+		const char *of;
+		const char *known;
 
-		if (json_object_get(service, "user") != NULL &&
-			(known[0] == '\0' || strcmp(name, known) < 0) &&
+		if (json_object_get(service, "user") == NULL) {
+			continue;
+		}
+		of = blx__summary_served_name(name, service, buffer);
+		known = blx__field_string(least, of);
+		if ((known[0] == '\0' || strcmp(name, known) < 0) &&
 			(unlike == NULL || blx__findings_users_differ(service,
 						   json_object_get(services,
 							   blx__field_string(unlike, of)))) &&
@@ -77,7 +81,7 @@ void blx__findings_check_users(struct exam *exam)
 {
 	json_t *services = json_object_get(exam->survey, "services");
 	json_t *firsts = least_copies(exam, services, NULL);
-	json_t *others = firsts != NULL ? least_copies(exam, services, firsts) : NULL;
+	json_t *others = json_object_size(firsts) > 0 ? least_copies(exam, services, firsts) : NULL;
 	const char *deployment;
 	json_t *first;
 

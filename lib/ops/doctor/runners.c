@@ -82,7 +82,7 @@ static void check_owner(struct exam *exam, const char *name, const char *node, c
 
 /* A node without any runner is worth a finding only if the VM could go nowhere else, and no
  * constraint suggests that this is meant. */
-void blx__findings_check_runners(struct exam *exam, const char *name, const json_t *service)
+static void check_vm(struct exam *exam, const char *name, const json_t *service)
 {
 	const char *owner = blx__field_string(service, "owner");
 	bool is_copy = json_is_true(json_object_get(service, "is_copy"));
@@ -118,6 +118,13 @@ void blx__findings_check_runners(struct exam *exam, const char *name, const json
 		blx__exam_add(exam, WARNING, RUNNER,
 			"the VM %s can fail over to %zu of %zu nodes: %s has another runner", name,
 			able, others, differs);
+	}
+}
+
+void blx__findings_check_runners(struct exam *exam, const char *name, const json_t *service)
+{
+	if (json_is_true(json_object_get(service, "vm"))) {
+		check_vm(exam, name, service);
 	}
 }
 

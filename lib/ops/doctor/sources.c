@@ -81,6 +81,10 @@ void blx__survey_mark_sources(blx_client *client, const blx_read_opts *opts, jso
 	{
 		char buffer[BLX_NAME_SIZE];
 
+		if (json_object_get(service, "secrets") == NULL &&
+			json_object_get(service, "files") == NULL) {
+			continue;
+		}
 		lookup.deployment = json_object_get(json_object_get(survey, "deployments"),
 			blx__summary_served_name(name, service, buffer));
 		mark_service(&lookup, service, false);

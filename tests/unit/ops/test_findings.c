@@ -744,7 +744,8 @@ Test(findings, a_runner_that_is_not_the_defined_or_the_booted_one_is_found)
 
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		(void)snprintf(text, sizeof text,
-			"{'services': {'v': {'owner': 'a'}}, 'units': {'%s': {'v': {'runner': "
+			"{'services': {'v': {'owner': 'a', 'vm': true}}, 'units': {'%s': {'v': "
+			"{'runner': "
 			"{%s}}}}}",
 			cases[i][0], cases[i][1]);
 		assert_finds(survey_with("", "", text), cases[i][2]);
