@@ -4,6 +4,10 @@
 #include "cli.h"
 #include "svc/obstacles.h"
 
+#include <poll.h>
+
+#define WAIT_POLL_MS 200
+
 static void print_shards(const json_t *shards)
 {
 	out_fill(shards, "\nshards: {groups:f0} groups, {leaderless:f0} without a leader; this "
@@ -73,8 +77,35 @@ VERB(cluster_members, VERB_CONNECTED)
 		status_print_members);
 }
 
+/* A leader confirms reads without a disk. Full disks do not count, because they take the deletes
+ * that end their trouble. */
+static bool do_hung_disks_stop_writes(const struct ctx *ctx)
+{
+	char *text = NULL;
+	json_t *status = blx_status(ctx->client, ctx_left_ms(ctx), &text, NULL) == 0
+				 ? status_take(text)
+				 : NULL;
+	const json_t *members = json_object_get(status, "members");
+	bool is_waiting = json_integer_value(json_object_get(status, "commit_wait_ms")) > 0;
+	bool has_hung = false;
+
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		has_hung = has_hung || status_is(json_array_get(members, i), "disk_speed", "hung");
+	}
+	json_decref(status);
+	return is_waiting && has_hung;
+}
+
 VERB(cluster_wait, VERB_CONNECTED | VERB_LONG | VERB_READY)
 {
+	while (do_hung_disks_stop_writes(ctx)) {
+		if (ctx_left_ms(ctx) <= 2 * WAIT_POLL_MS) {
+			return fail_with(ctx, BLX_ETIMEOUT,
+				"the cluster cannot commit writes, because disks hang; see "
+				"\"blixard doctor\"");
+		}
+		(void)poll(NULL, 0, WAIT_POLL_MS);
+	}
 	return out_say(ctx, json_pack("{s:b}", "ready", 1), "ready\n");
 }
 

@@ -5,6 +5,7 @@
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/hosts.sh"
+hash dig || cannot "there is no dig: run scripts/deps ci"
 : "${SLOW_DISK_LIBRARY:?rig/slow_disk.c as a shared library}"
 [ "$(id -u)" = 0 ] || cannot "file systems and hosts in namespaces need root"
 
@@ -20,7 +21,7 @@ for i in 1 2 3; do
 	printf '[Service]\nEnvironment=LD_PRELOAD=%s SLOW_DISK=%s\n' "$dir/slow_disk.so" "$dir/delay$i" \
 		>"$dir/h$i/units/blixard.service.d/slow.conf"
 done
-hosts_up
+hosts_up --dns 127.0.0.1:8600
 trap 'fsfreeze --unfreeze "$state" 2>/dev/null || true; hosts_down' EXIT
 delay() { ln -sfn "$2" "$dir/delay$1"; } # I MS
 
@@ -90,6 +91,9 @@ until_true 60 is_sound
 
 echo "-- the disks of both followers hang"
 until_true 60 leads n1
+echo '{"services": {"db": {"wanted": "running", "on": "n1", "command": ["/bin/sleep", "infinity"]},
+	"app": {"copies": 1, "on": "n1", "command": ["/bin/sleep", "infinity"], "update": {"healthy_for": "1s"}}}}' >"$dir/site.json"
+host_on 1 --timeout 60s apply "$dir/site.json" --wait
 delay 2 600000
 delay 3 600000
 for i in 1 2; do
@@ -98,6 +102,21 @@ for i in 1 2; do
 	says $i disk-hangs "the disk of n3 hangs"
 done
 host_on 1 doctor || true
+
+echo "-- no wait succeeds then, because a host could not report that its service has ended"
+for i in 1 2; do
+	expect 6 "outdated" host_on $i --timeout 3s svc start db --wait
+	expect 6 "outdated" host_on $i --timeout 3s deploy wait app
+	expect 6 "outdated" host_on $i --timeout 3s apply "$dir/site.json" --wait
+	expect 1 "outdated" host_on $i svc status db --consistent
+done
+
+echo "-- DNS keeps an exclusive service beyond the length of a lease"
+has_waited() { host_on 1 cluster status -o json | jq -e ".commit_wait_ms > $(host_on 1 node show n1 -o json | jq .lease) + 2000"; }
+until_true 60 has_waited
+for i in 1 2 3; do
+	expect 0 10.79.0.1 ip netns exec "$net$i" dig -r +short -p 8600 @127.0.0.1 db.service.blixard
+done
 delay 2 0
 delay 3 0
 until_true 60 is_sound

@@ -48,6 +48,7 @@ expect 6 "timed out" on a --timeout 1s kv put /a 3
 until_true 20 probe_says a "the cluster cannot commit writes"
 for name in a b c; do until_true 20 is_stale $name; done
 health_is b "Degraded -1" || fail "$(on b health)"
+expect 6 "cannot commit writes" on b --timeout 2s cluster wait
 status_is a state leader || fail "a has stepped down"
 mend b
 mend c

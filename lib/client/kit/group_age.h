@@ -13,6 +13,10 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+/* A read with a greater age is a reason to ask blx_staleness_get(). That includes linearizable
+ * reads, which a leader confirms even if it cannot commit. */
+#define BLX__AGE_SUSPECT_MS 1000
+
 /* Returns the age at which a replica is outdated, if the status says that one of a group with
  * services is. 0: no service needs a check. status may be NULL. */
 static inline uint64_t blx__group_age_limit_ms(const json_t *status)

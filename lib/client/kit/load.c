@@ -8,8 +8,9 @@
 
 #include <string.h>
 
-int blx__record_load(blx_client *client, int kind, const char *name, const blx_read_opts *opts,
-	void *record, uint64_t *ret_revision, blx_error *error)
+int blx__record_load_with_info(blx_client *client, int kind, const char *name,
+	const blx_read_opts *opts, void *record, uint64_t *ret_revision, blx_read_info *ret_info,
+	blx_error *error)
 {
 	char path[BLX__PATH_TEXT_SIZE];
 	blx_value *value;
@@ -18,7 +19,7 @@ int blx__record_load(blx_client *client, int kind, const char *name, const blx_r
 	memset(record, 0, blx__record_of(kind)->size);
 	rv = blx__record_path(kind, name, path, error);
 	if (rv == 0) {
-		rv = blx_get(client, path, opts, &value, NULL, error);
+		rv = blx_get(client, path, opts, &value, ret_info, error);
 	}
 	if (rv == BLX_ENOENT) {
 		blx__refusal_reword_absent(error, path);
@@ -32,6 +33,13 @@ int blx__record_load(blx_client *client, int kind, const char *name, const blx_r
 	}
 	blx_value_free(value);
 	return rv;
+}
+
+int blx__record_load(blx_client *client, int kind, const char *name, const blx_read_opts *opts,
+	void *record, uint64_t *ret_revision, blx_error *error)
+{
+	return blx__record_load_with_info(
+		client, kind, name, opts, record, ret_revision, NULL, error);
 }
 
 int blx__record_load_consistent(blx_client *client, int kind, const char *name, uint32_t timeout_ms,

@@ -12,7 +12,12 @@
 int blx__record_load(blx_client *client, int kind, const char *name, const blx_read_opts *opts,
 	void *record, uint64_t *ret_revision, blx_error *error);
 
-/* The same, as a linearizable read. */
+/* The same, with the ret_info of blx_get(). */
+int blx__record_load_with_info(blx_client *client, int kind, const char *name,
+	const blx_read_opts *opts, void *record, uint64_t *ret_revision, blx_read_info *ret_info,
+	blx_error *error);
+
+/* As the first, as a linearizable read. */
 int blx__record_load_consistent(blx_client *client, int kind, const char *name, uint32_t timeout_ms,
 	void *record, uint64_t *ret_revision, blx_error *error);
 

@@ -25,6 +25,7 @@ void blx__verdict_reader_check_replica(struct blx__verdict_reader *reader)
 	int rv = blx__cancel_keep(blx_staleness_get(
 		reader->client, NULL, half_ms < CHECK_MS ? half_ms : CHECK_MS, &staleness, NULL));
 
+	reader->is_checked = true;
 	if (blx__cancel_keep(blx__status_load(
 		    reader->client, blx__left_ms(reader->until_ns), &status, NULL)) != 0) {
 		reader->flags = BLX_VERDICT_OUTDATED;
@@ -50,6 +51,7 @@ static struct blx__node_facts read_node(
 	struct blx__node_facts facts = {.condition = BLX__NODE_SOUND,
 		.member = json_integer_value(json_array_get(known, 0)),
 		.lease_epoch = json_integer_value(json_array_get(known, 1))};
+	blx_read_info info = BLX_READ_INFO_INIT;
 	int rv;
 
 	if (known != NULL) {
@@ -57,8 +59,11 @@ static struct blx__node_facts read_node(
 	}
 	node = blx__calloc(1, sizeof *node);
 	rv = node == NULL ? BLX_ENOMEM
-			  : blx__cancel_keep(blx__record_load(reader->client, BLX_RECORD_HOST, name,
-				    &opts, node, NULL, NULL));
+			  : blx__cancel_keep(blx__record_load_with_info(reader->client,
+				    BLX_RECORD_HOST, name, &opts, node, NULL, &info, NULL));
+	if (info.age_ms > BLX__AGE_SUSPECT_MS && !reader->is_checked) {
+		blx__verdict_reader_check_replica(reader);
+	}
 	if (rv != 0) {
 		return (struct blx__node_facts){
 			.condition = rv == BLX_EPERM ? BLX__NODE_IGNORED : BLX__NODE_MISSING};
@@ -77,14 +82,15 @@ static struct blx__node_facts read_node(
 }
 
 static int decide(struct blx__verdict_reader *reader, struct blx__service_facts facts,
-	struct blx__verdict_words words, char ret_cause[BLX_CAUSE_SIZE])
+	struct blx__verdict_words words, uint32_t flags, char ret_cause[BLX_CAUSE_SIZE])
 {
 	bool needs_node = facts.is_wanted && facts.has_host;
 	BLX__CLEANUP_FREE struct blx__host *node = NULL;
+	struct blx__node_facts node_facts =
+		needs_node ? read_node(reader, words.host, &node) : blx__node_facts_of(NULL);
 	bool has_lapsed = needs_node && strcmp(words.host, reader->lapsed) == 0;
-	enum blx__verdict_cause cause = blx__verdict_decide(facts,
-		needs_node ? read_node(reader, words.host, &node) : blx__node_facts_of(NULL),
-		reader->flags | (has_lapsed ? BLX_VERDICT_LEASE_EXPIRED : 0));
+	enum blx__verdict_cause cause = blx__verdict_decide(facts, node_facts,
+		flags | reader->flags | (has_lapsed ? BLX_VERDICT_LEASE_EXPIRED : 0));
 
 	words.node = node;
 	blx__verdict_explain(cause, facts, &words, ret_cause);
@@ -97,7 +103,7 @@ int blx__verdict_read(struct blx__verdict_reader *reader, const struct blx__serv
 	char ret_cause[BLX_CAUSE_SIZE])
 {
 	return decide(reader, blx__service_facts_of(service),
-		(struct blx__verdict_words){blx__service_host(service), service->detail},
+		(struct blx__verdict_words){blx__service_host(service), service->detail}, 0,
 		ret_cause);
 }
 
@@ -106,22 +112,17 @@ int blx__verdict_read_named(struct blx__verdict_reader *reader, const char *name
 {
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = blx__left_ms(reader->until_ns)};
 	int rv = blx__group_age_check(reader->client, &opts, name, reader->group_limit_ms);
-	uint32_t flags = reader->flags;
-	int verdict;
 
-	if (blx__cancel_keep(rv) != 0) {
-		reader->flags |= BLX_VERDICT_OUTDATED;
-	}
-	verdict = blx__verdict_read(reader, service, ret_cause);
-	reader->flags = flags;
-	return verdict;
+	return decide(reader, blx__service_facts_of(service),
+		(struct blx__verdict_words){blx__service_host(service), service->detail},
+		blx__cancel_keep(rv) != 0 ? BLX_VERDICT_OUTDATED : 0, ret_cause);
 }
 
 int blx__verdict_read_vm(struct blx__verdict_reader *reader, const struct blx__vm *vm,
 	char ret_cause[BLX_CAUSE_SIZE])
 {
 	return decide(reader, blx__vm_facts_of(vm),
-		(struct blx__verdict_words){vm->host_node, vm->detail}, ret_cause);
+		(struct blx__verdict_words){vm->host_node, vm->detail}, 0, ret_cause);
 }
 
 void blx__verdict_reader_finish(struct blx__verdict_reader *reader)

@@ -17,10 +17,12 @@ struct blx__verdict_reader {
 	json_t *sound;              /* owned; [member, lease_epoch] of each node that is sound */
 	/* The age at which a replica is outdated, if one of a group with services is. Else 0. */
 	uint64_t group_limit_ms;
+	bool is_checked;  /* by blx__verdict_reader_check_replica() */
 	bool is_starting; /* the last verdict was Down only because a start takes its time */
 };
 
-/* Finds out whether the replicas are outdated. After a failure they count as outdated. */
+/* Finds out whether the replicas are outdated. After a failure they count as outdated. The reader
+ * calls this by itself if it finds a node's record in an old replica. */
 void blx__verdict_reader_check_replica(struct blx__verdict_reader *reader);
 
 /* Return the enum blx_verdict. A node whose record the client may not read is ignored. */

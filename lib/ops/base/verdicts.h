@@ -23,6 +23,7 @@ struct verdicts {
 	char lapsed[BLX_NAME_SIZE]; /* the asked member, if its host lease has expired */
 	/* The age at which a replica is outdated, if one of a group with services is. Else 0. */
 	uint64_t group_limit_ms;
+	bool is_checked;    /* flags say whether the replica is outdated */
 	bool has_outdated;  /* a service was judged whose group has such a replica */
 	bool is_absent;     /* the last read has found no record */
 	json_t *indexes;    /* owned; into nodes, by name. null: the node has no record */
@@ -82,10 +83,31 @@ static inline void blx__verdicts_note(
 {
 	const char *name = json_string_value(json_object_get(status, "name"));
 
+	verdicts->is_checked = verdicts->opts.consistency != BLX_READ_LINEARIZABLE;
 	verdicts->group_limit_ms = blx__group_age_limit_ms(status);
 	verdicts->flags = staleness->is_stale ? BLX_VERDICT_OUTDATED : 0;
 	(void)snprintf(verdicts->lapsed, sizeof verdicts->lapsed, "%s",
 		staleness->host_lease_expired && name != NULL ? name : "");
+}
+
+/* Checks the replica if a read has found it old, and the caller has not checked it. */
+static inline void blx__verdicts_check_age(struct verdicts *verdicts, uint64_t age_ms)
+{
+	blx_staleness staleness = BLX_STALENESS_INIT;
+	blx_error why = BLX_ERROR_INIT;
+	int rv;
+
+	if (verdicts->is_checked || age_ms <= BLX__AGE_SUSPECT_MS) {
+		return;
+	}
+	verdicts->is_checked = true;
+	rv = blx_staleness_get(verdicts->client, NULL, verdicts->opts.timeout_ms, &staleness, &why);
+	if (rv != 0 || staleness.is_stale) {
+		verdicts->flags |= BLX_VERDICT_OUTDATED;
+	}
+	if (rv == BLX_ECANCELED && verdicts->error.code == 0) {
+		verdicts->error = why;
+	}
 }
 
 /* Returns NULL if there is no valid record. Unlike blx_record_get(), this does not ask the member
@@ -93,6 +115,7 @@ static inline void blx__verdicts_note(
 static inline blx_record *blx__verdicts_read(
 	struct verdicts *verdicts, int kind, const char *dir, const char *name)
 {
+	blx_read_info info = BLX_READ_INFO_INIT;
 	blx_error why = BLX_ERROR_INIT;
 	char path[BLX_NAME_SIZE + 32];
 	blx_record *record = NULL;
@@ -100,8 +123,9 @@ static inline blx_record *blx__verdicts_read(
 	int rv;
 
 	(void)snprintf(path, sizeof path, "%s/%s", dir, name);
-	rv = blx_get(verdicts->client, path, &verdicts->opts, &value, NULL, &why);
+	rv = blx_get(verdicts->client, path, &verdicts->opts, &value, &info, &why);
 	if (rv == 0) {
+		blx__verdicts_check_age(verdicts, info.age_ms);
 		rv = blx_record_create(
 			kind, blx_value_data(value), blx_value_len(value), &record, &why);
 	}

@@ -8,6 +8,7 @@
 #include "ops/base/status.h"
 #include "ops/base/timeout.h"
 #include "ops/base/verdicts.h"
+#include "store/request/currency.h"
 
 #include <blixard/blixard.h>
 #include <stdio.h>
@@ -304,6 +305,15 @@ static int ports_check(const struct search *search, const char *name)
 		name, search->port_name, known[0] != '\0' ? known : "no ports");
 }
 
+/* Returns for how long no leader has confirmed the replica. One that cannot commit still does that,
+ * and renews leases. */
+static uint64_t unconfirmed_ms(const struct resolver *resolver)
+{
+	uint64_t age_ms = blx__currency_decode(resolver->status).age_ms;
+
+	return age_ms < resolver->staleness.age_ms ? age_ms : resolver->staleness.age_ms;
+}
+
 static int verdict_of(struct search *search, const char *name, const blx_record *record)
 {
 	const struct resolver *resolver = search->resolver;
@@ -311,10 +321,11 @@ static int verdict_of(struct search *search, const char *name, const blx_record 
 	uint32_t flags = 0;
 
 	search->verdicts.opts = *read_opts(search);
-	/* Without a quorum, no host has renewed its lease since the replica was last current. */
+	/* Without a quorum, no host has renewed its lease since a leader last confirmed the
+	 * replica. */
 	if (resolver->policy >= REFUSE_IF_UNSURE && resolver->staleness.is_stale) {
 		node = blx__verdicts_node(&search->verdicts, string_of(record, "owner"));
-		flags = node == NULL || resolver->staleness.age_ms >=
+		flags = node == NULL || unconfirmed_ms(resolver) >=
 						(uint64_t)blx_record_integer(node, "lease")
 				? BLX_VERDICT_LEASE_EXPIRED
 				: 0;
