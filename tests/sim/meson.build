@@ -37,7 +37,8 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__hand_choose', 'blx__service_passes_check', 'blx__agent_start_may_wait',
   'blx__prober_create', 'blx__prober_destroy', 'blx__probe_begin', 'blx__probe_result', 'blx__probe_release',
   'blx__lease_may_renew', 'blx__attestation_update', 'blx__health_unkept', 'blx__fitness_note', 'blx__list_choose',
-  'sim_cluster_link_all', 'sim_net_reset', 'blx__group_age_ms', 'blx__colocation_fits', 'blx__colocation_end',
+  'sim_cluster_link_all', 'sim_net_reset', 'blx__group_age_ms', 'blx__group_replica_age_ms',
+  'blx__colocation_fits', 'blx__colocation_end',
   'blx__data_judge', 'blx__data_next_stamp', 'blx__data_fate_of', 'blx__data_copy_is_final', 'blx__data_copy_undo',
   'blx__gates_are_confirmed']
 # Those of mutate_liveness.c.

@@ -40,6 +40,15 @@ uint64_t __wrap_blx__group_age_ms(struct blx__group *group)
 	return sim_mutations.which == SIM_MUTATE_AGELESS ? 0 : __real_blx__group_age_ms(group);
 }
 
+__typeof__(blx__group_replica_age_ms) __real_blx__group_replica_age_ms;
+__typeof__(blx__group_replica_age_ms) __wrap_blx__group_replica_age_ms;
+
+uint64_t __wrap_blx__group_replica_age_ms(struct blx__group *group)
+{
+	return sim_mutations.which == SIM_MUTATE_AGELESS ? 0
+							 : __real_blx__group_replica_age_ms(group);
+}
+
 __typeof__(blx__health_unkept) __real_blx__health_unkept;
 __typeof__(blx__health_unkept) __wrap_blx__health_unkept;
 
