@@ -230,6 +230,7 @@ lost=$(owner)
 host_kill "$lost"
 until_true 120 svc_runs "$(other "$lost")" db "n[^$lost]"
 host_returns "$lost"
+blixard 1 node undrain "n$lost" # n3 is on probation if this was its second failure
 until_true 60 has_run_after tock "$(runs tock)"
 await_clean
 runs_are_single tock
