@@ -77,6 +77,23 @@ expect 0 "its share data is not declared" vm status defined
 expect 5 "cannot leave n1" vm migrate defined --to n2
 expect 1 "--disk .,scratch" vm can-run vfkit --node n2
 
+echo "-- a guest with a shared disk that was down during a restart of its member boots again"
+mock idle alioth --volume "$dir/shared/idle.img"
+expect 0 "" import idle --disk "$dir/shared/idle.img,shared"
+vm start idle --node n2 --wait
+boots idle 1
+host_on 1 svc maintenance idle on
+is_held_back() { [[ $(host_on 2 svc show idle -o json | jq -r '"\(.maintenance) \(.seen)"') == "true "$1 ]]; }
+until_true 20 is_held_back Running
+host_in 2 systemctl stop microvm@idle.service
+until_true 20 is_held_back '@(Stopped|Failed)'
+host_in 2 systemctl restart blixard.service
+host_back 2
+host_on 1 svc maintenance idle off
+boots idle 2
+vm stop idle --wait
+vm rm idle
+
 echo "-- a drive has one writer, and a share may have several"
 mock rival alioth --volume "$dir/shared/qemu.img"
 expect 0 "" import rival --disk "$dir/shared/qemu.img,shared"

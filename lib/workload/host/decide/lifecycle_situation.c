@@ -318,13 +318,18 @@ static bool has_other_template(const struct blx__poll *poll)
 }
 
 /* The service has come back to this host during the stop of its last run. For a shared one, systemd
- * may wait for ever. So the host sees that stop through, also if it remembers none. */
+ * may wait for ever. So the host sees that stop through, also if it remembers none. The gate of a
+ * VM opens only in a start. Until then its right to write its disks may linger, which no job of
+ * systemd ends. */
 static bool is_in_last_stop(const struct blx__poll *poll)
 {
 	const struct blx__agent_wish *wish = poll->wish;
+	bool needs_stop = wish->shared ? wish->seen == BLX_SERVICE_UNKNOWN
+				       : !poll->status->job && wish->vm &&
+						 poll->view->gate != BLX__GATE_IS_OPEN;
 
 	return poll->status->active == BLX_UNIT_DEACTIVATING && !blx__poll_is_set_up(poll) &&
-	       (poll->state->stop_failed || (wish->shared && wish->seen == BLX_SERVICE_UNKNOWN));
+	       (poll->state->stop_failed || needs_stop);
 }
 
 /* A member that has restarted knows of a restart from the record: an operator has asked for one, or

@@ -461,6 +461,20 @@ Test(agent, a_vm_is_not_ready_while_systemd_waits_to_boot_it_again)
 	cr_assert_eq(step.readiness, BLX_READINESS_NOT_READY);
 }
 
+/* The gate of a VM opens only during a start, which a restarted member has yet to make. */
+Test(agent, what_lingers_behind_a_closed_gate_is_stopped_before_a_start)
+{
+	given(BLX_UNIT_DEACTIVATING);
+	wish.vm = true;
+	wish.seen = BLX_SERVICE_FAILED;
+	view.gate = BLX__GATE_IS_OPEN;
+	when_decided();
+	then(0, 0);
+	view.gate = BLX__GATE_IS_CLOSED;
+	when_decided();
+	then(BLX_UNIT_STOP, 0);
+}
+
 Test(agent, a_start_that_waits_for_a_late_stop_says_so_until_that_ends)
 {
 	given(BLX_UNIT_DEACTIVATING);
