@@ -14,6 +14,11 @@ health_is() { [ "$(on "$1" health -o json | jq -r '"\(.health) \(.quorum_margin)
 is_follower() { status_is "$1" state follower; }
 is_stale() { [[ $(on "$1" svc ls 2>&1) == *"the cluster cannot commit writes, as of"* ]]; }
 
+echo "-- the check of a slow disk takes its duration"
+ln -s 300 "$dir/check.delay"
+expect 1 "" timeout 30 env LD_PRELOAD="$SLOW_DISK_LIBRARY" SLOW_DISK="$dir/check.delay" \
+	"$BLIXARD" check perf --disk-only --data-dir /var/tmp --duration 1s
+
 found a b c
 for name in a b c; do
 	LD_PRELOAD=$SLOW_DISK_LIBRARY SLOW_DISK=$dir/$name.delay member $name --http "unix:$dir/$name.http"

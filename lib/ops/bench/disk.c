@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/uio.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -18,26 +19,33 @@
 #define WRITES_MAX 10000
 
 /* Returns a file without a name, so that nothing is left of it, or -1. Its blocks are allocated,
- * like those of the log. */
+ * like those of the log, and by one write, because the disk may be very slow. */
 static int open_file(const char *dir, const char *block)
 {
+	struct iovec blocks[BLOCKS];
 	char path[PATH_MAX];
+	ssize_t written;
 	int fd;
-	int i;
 
 	if (snprintf(path, sizeof path, "%s/.check-XXXXXX", dir) >= (int)sizeof path) {
 		errno = ENAMETOOLONG;
 		return -1;
 	}
 	fd = mkostemp(path, O_DSYNC | O_CLOEXEC);
-	if (fd >= 0) {
-		(void)unlink(path);
+	if (fd < 0) {
+		return -1;
 	}
-	for (i = 0; fd >= 0 && i < BLOCKS; i++) {
-		if (pwrite(fd, block, BLOCK, (off_t)i * BLOCK) != BLOCK) {
-			(void)close(fd);
-			return -1;
-		}
+	(void)unlink(path);
+	for (size_t i = 0; i < BLOCKS; i++) {
+		blocks[i] = (struct iovec){(void *)(uintptr_t)block, BLOCK};
+	}
+	written = pwritev(fd, blocks, BLOCKS, 0);
+	if (written != (ssize_t)BLOCKS * BLOCK) {
+		int errnum = written < 0 ? errno : ENOSPC;
+
+		(void)close(fd);
+		errno = errnum;
+		return -1;
 	}
 	return fd;
 }
