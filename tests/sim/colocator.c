@@ -88,6 +88,19 @@ static bool are_together(const struct sim_colocator *colocator)
 	return find_apart(colocator, node) == NULL;
 }
 
+/* The longest way of a decision from the leader's scene into the log. */
+#define RACE_NS (200 * SIM_MS)
+
+static void note_join(struct sim_colocator *colocator)
+{
+	colocator->is_apart = true;
+	for (unsigned i = 0; i < MEMBERS; i++) {
+		if (colocator->awaits_place[i]) {
+			colocator->races_until_ns[i] = colocator->cluster->world->now_ns + RACE_NS;
+		}
+	}
+}
+
 /* A service that joins may still run where it was, also after it has lost its owner. */
 static void note_service(struct sim_colocator *colocator, unsigned unit,
 	const struct blx__service *before, const struct blx__service *after)
@@ -102,9 +115,12 @@ static void note_service(struct sim_colocator *colocator, unsigned unit,
 		: may_run               ? after->seen_node
 					: "");
 	if (colocator->is_member[unit] && before->colocation[0] == '\0' && may_run) {
-		colocator->is_apart = true;
+		note_join(colocator);
 	}
+	colocator->awaits_place[unit] = after->wanted == BLX_SERVICE_RUNNING && !may_run;
 	if (colocator->is_member[unit] && after->owner[0] != '\0' && after->epoch > before->epoch) {
+		colocator->is_apart |=
+			colocator->cluster->world->now_ns < colocator->races_until_ns[unit];
 		judge(colocator, unit, after->owner);
 	}
 	colocator->is_apart = colocator->is_apart && !are_together(colocator);

@@ -21,6 +21,9 @@ struct sim_colocator {
 	/* Where each service may run by its last record; empty: nowhere. */
 	char places[SIM_SERVICES][BLX_NAME_SIZE];
 	bool is_migrating[SIM_SERVICES];
+	bool awaits_place[SIM_SERVICES];
+	/* Until then, its placement may have been decided before a running service joined. */
+	uint64_t races_until_ns[SIM_SERVICES];
 	bool is_apart; /* a running service has joined, and they are not yet on one node */
 };
 
