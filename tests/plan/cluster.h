@@ -39,6 +39,7 @@ enum cluster_fault {
 	CLUSTER_DROPS_COPIES,  /* as a firewall does */
 	CLUSTER_BREAKS_COPIES,
 	CLUSTER_DISK_IS_FULL,
+	CLUSTER_HIDES_COPY,   /* the hypervisor does not say that it has received a guest */
 	CLUSTER_HIDES_STATUS, /* its hypervisor does not tell which process runs */
 	CLUSTER_PREPARE_HANGS,
 	CLUSTER_MOVES_COLD /* its runner cannot move live */

@@ -139,7 +139,7 @@ static int answer(const struct host *host, struct unit *unit, struct blx__vmm_ca
 		return 0;
 	case BLX__VMM_AWAIT:
 		name_process(unit, call);
-		return !unit->has_copy;
+		return !unit->has_copy || unit->fault == CLUSTER_HIDES_COPY;
 	case BLX__VMM_STATUS:
 		call->result.engine = engine_of(host, unit);
 		return tell_status(unit, call);

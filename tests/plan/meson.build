@@ -88,7 +88,8 @@ foreach name : [
     'vm-after-job-live', 'vm-after-job-migration',
     'vm-reservation', 'vm-disks', 'vm-forged',
     'vm-late-start', 'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again',
-    'vm-live-lost', 'vm-paused', 'vm-live-impossible', 'vm-broken-target', 'vm-slow-host', 'vm-broken-target-cold', 'vm-kvm',
+    'vm-live-lost', 'vm-live-target-silent',
+    'vm-paused', 'vm-live-impossible', 'vm-broken-target', 'vm-slow-host', 'vm-broken-target-cold', 'vm-kvm',
     'vm-kvm-comeback',
     'vm-emulation', 'vm-halted', 'vm-shared-disks', 'vm-live-hosts',
     'vm-start-fails', 'vm-start-overtaken', 'vm-stray-claim']

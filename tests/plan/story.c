@@ -756,6 +756,7 @@ static const struct {
 	{"given * comes up slowly on *", CLUSTER_IS_OVERLOADED},
 	{"when * fails its check on *", CLUSTER_FAILS_CHECK},
 	{"given the hypervisor of * is silent on *", CLUSTER_HIDES_STATUS},
+	{"given the hypervisor of * confirms no copy on *", CLUSTER_HIDES_COPY},
 	{"given a firewall keeps copies of * from *", CLUSTER_DROPS_COPIES},
 	{"given copies of * fail on *", CLUSTER_BREAKS_COPIES},
 	{"when the disk of * is full on *", CLUSTER_DISK_IS_FULL},

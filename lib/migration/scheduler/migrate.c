@@ -320,6 +320,17 @@ static void end_copy(struct blx__migration_step *step)
 	}
 }
 
+/* A guest that was sent is paused, and still counts as ready. So it does not wait until a doubtful
+ * target has failed. */
+static bool is_target_lost(const struct blx__migration_step *step)
+{
+	const struct blx__migration *record = &step->seen->record;
+
+	return blx__scene_is_leaving(step->scene, record->to) ||
+	       (record->sent && blx__scene_node_of(step->scene, record->to)->condition >=
+					BLX__NODE_UNHEALTHY);
+}
+
 /* Both reports are needed. Without that of the source, the guest may have continued there, and the
  * copy is outdated. Without that of the target, the source has the only good one. */
 static void look_at_copying(struct blx__migration_step *step)
@@ -338,7 +349,7 @@ static void look_at_copying(struct blx__migration_step *step)
 	} else if (!runs_at(step, record->from) ||
 		   blx__scene_is_leaving(step->scene, record->from)) {
 		roll_back_copy(step, "the source is lost, or no longer runs it");
-	} else if (blx__scene_is_leaving(step->scene, record->to)) {
+	} else if (is_target_lost(step)) {
 		roll_back_copy(step, "the target is lost");
 	} else if ((record->sent && record->received) || blx__live_has_gone_cold(record)) {
 		end_copy(step);
