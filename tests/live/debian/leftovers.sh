@@ -35,6 +35,7 @@ made_once=(
 	'file /run/blixard-agentd/([a-z-]+|(fence|once|repeated)/system|fence/system/\.guard.*)$'
 	'file (/run/blixard-agentd/files/\.drafts|/var/lib/blixard-programs)$' # the folders, not what is in them
 	'record /:(capacity|units)/n.$'
+	'record /:waits/(members|hosts|services|copies)$' # one for all waits of a kind
 	'file .*/boot-ended$'
 	'file /var/lib/blixard-stamps(/\w+)?$' # one for each service with data
 	# One for each unit with data until the next boot, and one for each address.
@@ -42,10 +43,14 @@ made_once=(
 	"record /:uses/addresses/$floating\$"
 )
 at_most() { awk -v most="$1" -v kind="$2" '$0 !~ kind || ++count[$1] > most'; } # COUNT PATTERN: drops that many
+# The store keeps the last 10 releases, also of what was removed.
+kept_releases() {
+	awk -F/ '$2 != ":releases" { print; next } $3 != "count" && !seen[$4]++ && ++count > 10'
+}
 except() { grep -vEf <(printf '%s\n' "$@") || true; }                           # PATTERN...
 has_added_only() {                                                              # PATTERN...
 	inventory >"$dir/inventory.now" || return
-	{ grep -vxFf "$dir/inventory" "$dir/inventory.now" || true; } | except "${made_once[@]}" "$@" |
+	{ grep -vxFf "$dir/inventory" "$dir/inventory.now" || true; } | except "${made_once[@]}" "$@" | kept_releases |
 		at_most 12 /data/wal/wal- | at_most 3 /data/snapshots/snapshot- | at_most 64 /:migrated/ >"$dir/left"
 	[ ! -s "$dir/left" ]
 }
@@ -60,6 +65,7 @@ nothing_beside_site() {
 	await_only "${running[@]}" "^n$(owner) address $floating/" \
 		'file /etc/systemd/system/(redis-server\.service\.d.*|blixard-gate@\.service)$' \
 		'file /run/systemd/system/(nginx|redis-server)\.service\.d(/zz-blixard-inputs-\w+\.conf)?$' \
+		'file /run/blixard-agentd/data-units/redis-server\.service$' \
 		'file /run/blixard-agentd/fence/system/(redis-server|backup|tick|tock)\.service$' \
 		'record /:(services|placement|deployments|jobs)/((app|web)(\.[1-3])?|db|backup|tick|tock)$' \
 		'file /var/lib/blixard/data/unit-sources$' \
