@@ -82,3 +82,11 @@ when the directory /moved on b is filled
 given moved is to run data {"path":"/moved"}
 then moved says /moved has a copy from a move on c; files without a stamp on b; within 3 s
 then moved runs nowhere for 20 s
+
+# The host on which the leader has found the files is removed before the start.
+when the directory /big on c is filled
+given big is to run cpu 3000 data {"path":"/big"}
+then big runs nowhere for 3 s
+when host c is removed from the cluster
+when 30 s pass
+then big says its data is on c, which is no

@@ -353,12 +353,14 @@ static void explain_absence(const struct blx__hand *hand, const struct blx__plan
 	}
 }
 
-/* Only a name in the definition ties the service to that node, so nothing suggests data there. */
+/* Only a name in the definition ties the service to that node, so nothing suggests data there. A
+ * node in "prefer" has existed, and the leader may have found the data there. */
 static bool is_tied_by_unknown_name(const blx_place_plan *plan, const struct blx__service *service)
 {
 	const struct blx__data_tie *tie = &plan->request.data;
 
-	return tie->cause == BLX__TIE_FIRST && strcmp(service->seen_node, tie->nodes[0]) != 0 &&
+	return tie->cause == BLX__TIE_FIRST && service->prefer[0] == '\0' &&
+	       strcmp(service->seen_node, tie->nodes[0]) != 0 &&
 	       blx__model_node(plan->model, tie->nodes[0]) == NULL;
 }
 
