@@ -106,10 +106,19 @@ static uint64_t count_saves(void)
 	return version;
 }
 
+/* Each group has an election of its own, which may take several rounds. */
 static void restart_all(void)
 {
+	blx_read_opts opts = {sizeof opts, .consistency = BLX_READ_LINEARIZABLE};
+	int rv = BLX_ENOQUORUM;
+
 	OK(blx_testcluster_restart(cluster, ALL, &error));
 	OK(blx_ready_wait(client, 30000, &error));
+	for (unsigned i = 0; i < 100 && rv == BLX_ENOQUORUM; i++) {
+		OK(blx_testcluster_sleep(cluster, 100, &error));
+		rv = blx_barrier(client, &opts, &error);
+	}
+	OK(rv);
 }
 
 static void assert_next_consumer_gets(const char *pattern, int kind)

@@ -3,7 +3,7 @@
 # its member.
 given web runs on n3 as {}
 when n1 becomes the leader
-when 5000 ms pass
+when 7000 ms pass
 when each sync takes 1500 ms
 when the member of n3 is paused for 5000 ms
 then web has its first process for 30 s

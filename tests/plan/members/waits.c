@@ -115,7 +115,10 @@ static void renew(char **args)
 
 static void deploy(char **args)
 {
+	blx_read_opts own = {sizeof own, .consistency = BLX_READ_OWN_WRITES};
+
 	must(blx_deployment_define(waits.client, "app", args[0], 0, NULL, NULL, &waits.error));
+	must(blx_barrier(waits.client, &own, &waits.error)); /* the facts come from its replica */
 }
 
 static void slow_disks(char **args)

@@ -8,7 +8,7 @@ ok
 > put A 1 10
 ok
 # The reserves grow with the state, so that B and C do not report a full disk in advance.
-> write A 4 150
+> write A 4 140
 ok
 > run 2000
 > disk fill B
