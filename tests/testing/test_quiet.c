@@ -115,7 +115,7 @@ static void restart_all(void)
 	OK(blx_testcluster_restart(cluster, ALL, &error));
 	OK(blx_ready_wait(client, 30000, &error));
 	for (unsigned i = 0; i < 100 && rv == BLX_ENOQUORUM; i++) {
-		OK(blx_testcluster_sleep(cluster, 100, &error));
+		rig_sleep(100); /* between two attempts */
 		rv = blx_barrier(client, &opts, &error);
 	}
 	OK(rv);

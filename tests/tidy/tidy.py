@@ -27,7 +27,8 @@ STATELESS = {f"core/base/{name}.h" for name in (
     "package", "data_path", "endpoint_text", "file_form", "host_text", "shell_word", "template",
     "fence_agents", "reload_daemons", "thread_create",
     "user_id", "vip_name")} | {"core/archive/archive.h", "core/archive/listing.h",
-                              "client/kit/group_age.h", "client/kit/leave.h", "store/record/vm/vm_fit.h"}
+                              "client/kit/group_age.h", "client/kit/leave.h", "store/record/vm/vm_fit.h",
+                              "store/record/vm/volume_id.h", "store/request/currency.h"}
 # These have or include struct blx__group, so no other header may pass them on.
 GROUP_STATE = re.compile(r"cluster/group/[\w/]*impl\.h")
 LIBRAFT = "lib/cluster/raft/libraft.h"  # The only file that includes <raft.h>
