@@ -55,8 +55,10 @@ for name in a b c; do until_true 20 is_stale $name; done
 health_is b "Degraded -1" || fail "$(on b health)"
 expect 6 "cannot commit writes" on b --timeout 2s cluster wait
 status_is a state leader || fail "a has stepped down"
-mend b
 mend c
+until_true 20 on a --timeout 1s kv put /a 4
+[[ $(on b svc ls 2>&1) == *"lags behind the leader"* ]] || fail "b counts as current: $(on b svc ls 2>&1)"
+mend b
 until_true 40 health_is a "Healthy 1"
 expect_soon 0 "ok" probe a
 kill -0 "$holder" || fail "the lock was lost: $(cat "$dir/lock.log")"

@@ -66,13 +66,23 @@ void blx__contact_note(struct blx__group *group, uint64_t now_ns)
 	atomic_store_explicit(&group->heard_ns, now_ns, memory_order_release);
 }
 
+/* Returns the time of what the replica shows, before a message of the leader. A group that could
+ * not commit has recorded nothing since that began, so its replicas are not new when it goes on. */
+static uint64_t shown_ns(struct blx__group *group)
+{
+	uint64_t heard_ns = atomic_load(&group->heard_ns);
+	uint64_t stalled_ns = atomic_load(&group->commit_wait.stalled_ns);
+
+	return stalled_ns != 0 && stalled_ns < heard_ns ? stalled_ns : heard_ns;
+}
+
 void blx__group_hear_leader(struct blx__group *group, uint64_t commit)
 {
 	struct blx__behind_mark mark = {.commit = commit, .at_ns = blx__group_now_ns(group)};
 
 	if (commit > blx__raft_applied(group->info.raft) ||
 		blx__behind_awaits_mark(&group->behind)) {
-		blx__behind_hear(&group->behind, &mark, atomic_load(&group->heard_ns));
+		blx__behind_hear(&group->behind, &mark, shown_ns(group));
 		blx__behind_apply(&group->behind, blx__raft_applied(group->info.raft));
 	}
 	blx__contact_note(group, mark.at_ns);
@@ -80,7 +90,7 @@ void blx__group_hear_leader(struct blx__group *group, uint64_t commit)
 
 void blx__group_hear_offer(struct blx__group *group)
 {
-	blx__behind_offer(&group->behind, atomic_load(&group->heard_ns));
+	blx__behind_offer(&group->behind, shown_ns(group));
 	blx__contact_note(group, blx__group_now_ns(group));
 }
 
