@@ -109,6 +109,7 @@ for i in 1 2; do
 	expect 6 "outdated" host_on $i --timeout 3s deploy wait app
 	expect 6 "outdated" host_on $i --timeout 3s apply "$dir/site.json" --wait
 	expect 1 "outdated" host_on $i svc status db --consistent
+	expect 3 "cannot commit writes" host_on $i deploy status app
 done
 
 echo "-- DNS keeps an exclusive service beyond the length of a lease"

@@ -71,7 +71,7 @@ static int confirm(blx_client *client, const char *path, struct blx__currency cu
 	blx_read_opts opts = blx__read_linearizable(blx__left_ms(until_ns));
 	blx_error why = BLX_ERROR_INIT;
 	int rv = probe(client, path, &opts, &info, &why);
-	bool is_confirmed = rv == 0 || rv == BLX_ENOENT;
+	bool is_confirmed = rv == 0 || rv == BLX_ENOENT || rv == BLX_ENOVALUE;
 
 	if (path != NULL && is_confirmed) {
 		currency.commit_wait_ms = info.age_ms != UINT64_MAX ? info.age_ms : 0;
