@@ -67,7 +67,7 @@ void blx__contact_note(struct blx__group *group, uint64_t now_ns)
 }
 
 /* Returns the time of what the replica shows, before a message of the leader. A group that could
- * not commit has recorded nothing since that began, so its replicas are not new when it goes on. */
+ * not commit has recorded nothing since that began, so the end of a stall makes no replica new. */
 static uint64_t shown_ns(struct blx__group *group)
 {
 	uint64_t heard_ns = atomic_load(&group->heard_ns);
