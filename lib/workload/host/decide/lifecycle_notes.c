@@ -171,12 +171,13 @@ static void note_readiness(const struct blx__poll *poll, int readiness, const ch
 }
 
 /* The record says Running until the unit is down, which a slow stop or a busy part may delay for
- * long. A restart that is due shows in the record already, and so does the migration of a VM. */
+ * long. A restart that is due shows in the record already, and so does the migration of a VM,
+ * except while its guest is copied. */
 static bool is_interrupted(const struct blx__poll *poll)
 {
 	const struct blx__agent_wish *wish = poll->wish;
 
-	return !blx__unit_is_up(poll->status) && !(wish->vm && wish->migrating) &&
+	return !blx__unit_is_up(poll->status) && !(wish->vm && wish->migrating && !wish->sending) &&
 	       wish->job_state == BLX__JOB_NONE && !blx__poll_is_restart_open(poll) &&
 	       (blx__poll_holds(poll, BLX__IF_SETTLED) || wish->said_unready);
 }

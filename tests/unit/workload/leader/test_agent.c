@@ -778,6 +778,22 @@ Test(agent, a_unit_that_takes_long_to_stop_is_not_ready)
 	cr_assert_not(step.is_readiness, "the record says that it restarts");
 }
 
+Test(agent, a_guest_that_ends_while_it_is_copied_is_not_ready)
+{
+	given(BLX_UNIT_DEACTIVATING);
+	wish.seen = BLX_SERVICE_RUNNING;
+	wish.vm = wish.migrating = true;
+	state.set_up = 3;
+	when_decided();
+	cr_assert_not(step.is_readiness, "the record says that it migrates");
+
+	wish.sending = true;
+	when_decided();
+	then(0, 0);
+	cr_assert(step.is_readiness);
+	cr_assert_eq(step.readiness, BLX_READINESS_NOT_READY);
+}
+
 Test(agent, a_unit_that_is_restarted_by_hand_is_ready_only_when_it_is_up)
 {
 	given(BLX_UNIT_ACTIVATING);
