@@ -35,6 +35,19 @@ static struct sim_member *host_of(struct sim_cluster *cluster, unsigned unit)
 	return NULL;
 }
 
+/* The host of a former member may still have a process, until the fence. But it is no node: nobody
+ * can drain it, and no service returns to it. Nor is a new member that has never caught up. */
+static bool is_node(const struct sim_member *host, const struct sim_member *leader)
+{
+	struct blx__host *info = sim_alloc(sizeof *info);
+	uint64_t id = blx__group_member_id(leader->node->group, host->name);
+	bool is = id != 0 && sim_record_read(leader, BLX_RECORD_HOST, host->name, info) != 0 &&
+		  (uint64_t)info->member == id;
+
+	free(info);
+	return is;
+}
+
 /* Returns another host that can run the unit, and those that must move with it; NULL: none. */
 static struct sim_member *other_host(
 	const struct sim_member *host, const struct sim_member *leader, unsigned unit)
@@ -43,7 +56,8 @@ static struct sim_member *other_host(
 	unsigned i;
 
 	for (i = 0; i < cluster->count; i++) {
-		if (i != host->number && sim_colocator_fits(&cluster->members[i], leader, unit)) {
+		if (i != host->number && is_node(&cluster->members[i], leader) &&
+			sim_colocator_fits(&cluster->members[i], leader, unit)) {
 			return &cluster->members[i];
 		}
 	}
@@ -123,8 +137,11 @@ void sim_finale_see(struct sim_finale *finale, unsigned unit, const struct blx__
 		return;
 	}
 	if (after->owner[0] == finale->host->name[0]) {
-		finale->stage =
-			finale->stage == SIM_FINALE_ROLL_BACK ? SIM_FINALE_OVER : finale->stage;
+		if (finale->stage == SIM_FINALE_ROLL_BACK) {
+			/* A later failover to the target must not meet this fault. */
+			finale->host->cluster->copies.failing_on[unit] = 0;
+			finale->stage = SIM_FINALE_OVER;
+		}
 	} else if (finale->stage == SIM_FINALE_HANG) {
 		finale->stage = SIM_FINALE_OVER;
 	} else if (finale->stage == SIM_FINALE_MIGRATE) {
@@ -200,19 +217,6 @@ static bool lacks_service(const struct sim_finale *finale, const struct sim_memb
 }
 
 /* ---- the whole ------------------------------------------------------------------ */
-
-/* The host of a former member may still have a process, until the fence. But it is no node: nobody
- * can drain it, and no service returns to it. */
-static bool is_node(const struct sim_member *host, const struct sim_member *leader)
-{
-	struct blx__host *info = sim_alloc(sizeof *info);
-	uint64_t id = blx__group_member_id(leader->node->group, host->name);
-	bool is = id != 0 && sim_record_read(leader, BLX_RECORD_HOST, host->name, info) != 0 &&
-		  (uint64_t)info->member == id;
-
-	free(info);
-	return is;
-}
 
 bool sim_finale_begin(struct sim_finale *finale, const struct sim_member *leader)
 {
