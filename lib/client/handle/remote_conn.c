@@ -32,11 +32,17 @@ static struct blx__request *request_of(struct blx__list *link)
 
 /* ---- sending ---- */
 
-static void head_put(
-	struct blx__buf *bytes, struct blx__call_head head, const struct blx__request *request)
+static void head_put(struct blx__buf *bytes, const struct blx__request *request)
 {
+	uint32_t left = blx__request_left_ms(request);
+	uint32_t margin = left / MARGIN_PART < MARGIN_MS ? left / MARGIN_PART : MARGIN_MS;
+	struct blx__call_head head = {
+		.op = request->op, .timeout_ms = left - margin, .group = request->group};
 	struct blx__buf items;
 
+	if (head.timeout_ms == 0) {
+		head.timeout_ms = 1; /* 0 would mean the default */
+	}
 	blx__buf_init(&items);
 	if (request->part != NULL) {
 		blx__call_parts_put(&items, request->part_bytes);
@@ -56,29 +62,29 @@ static bool is_bound(const struct blx__request *request)
 	       request->op == BLX__OP_CHANNEL;
 }
 
+int blx__remote_send_call(
+	struct remote *remote, struct blx__conn *conn, const struct blx__request *request)
+{
+	struct blx__buf *bytes = &remote->scratch;
+
+	head_put(bytes, request);
+	return blx__buf_ok(bytes)
+		       ? blx__conn_send2(conn, BLX__KIND_CALL, request->call.hash, bytes->data,
+				 bytes->len, request->body, request->body_len)
+		       : BLX_ENOMEM;
+}
+
 static void send_one(struct remote *remote, struct blx__request *request)
 {
-	uint32_t left = blx__request_left_ms(request);
-	uint32_t margin = left / MARGIN_PART < MARGIN_MS ? left / MARGIN_PART : MARGIN_MS;
-	struct blx__call_head head = {
-		.op = request->op, .timeout_ms = left - margin, .group = request->group};
-	struct blx__buf *bytes = &remote->scratch;
 	int rv;
 
 	PRE(remote->open);
 
-	if (head.timeout_ms == 0) {
-		head.timeout_ms = 1; /* 0 would mean the default */
-	}
-	head_put(bytes, head, request);
 	rv = blx__table_add(&remote->calls, &request->call, ++remote->call_id);
 	if (rv == 0) {
 		blx__request_hold(request, BLX__REQUEST_FORWARDED, &remote->desk.forwarded,
 			&remote->holder, remote);
-		rv = blx__buf_ok(bytes)
-			     ? blx__conn_send2(remote->conn, BLX__KIND_CALL, remote->call_id,
-				       bytes->data, bytes->len, request->body, request->body_len)
-			     : BLX_ENOMEM;
+		rv = blx__remote_send_call(remote, remote->conn, request);
 	}
 	if (rv != 0) {
 		blx__request_fail(request, rv, "send to %s: %s", blx__remote_address(remote),

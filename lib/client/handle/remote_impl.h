@@ -102,6 +102,9 @@ void blx__remote_on_reply(
 	struct remote *remote, struct blx__request *request, const struct blx__response *response);
 /* Returns whether all requests can continue at another member. */
 bool blx__remote_may_move(const struct remote *remote);
+/* Sends a forwarded request over any connection of the handle. Errors of blx__conn_send2(). */
+int blx__remote_send_call(
+	struct remote *remote, struct blx__conn *conn, const struct blx__request *request);
 /* Sends the waiting requests, if there is a connection. */
 void blx__remote_send_waiting(struct remote *remote);
 /* Forgets the call of a request that has ended. */

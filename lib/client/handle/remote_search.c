@@ -19,7 +19,7 @@
  * this long. A lease of the default time to live then has 2.6 s left at least. */
 #define SILENT_NS (4 * BLX__NS_PER_S)
 
-/* After this many candidates, which outlast an election, the search pauses between two. */
+/* After this many misses, which outlast an election, the search pauses between two. */
 #define QUICK_MISSES 5
 #define PAUSE_NS     (4 * BLX__NS_PER_S)
 
@@ -31,6 +31,9 @@
 #define PROBATION_FACTOR 4
 #define PROBATION_MAX    256
 #define RETURN_NS        (600 * BLX__NS_PER_S)
+
+/* The call of each probe of a candidate. No request has it. */
+#define PROBE_CALL UINT64_MAX
 
 /* ---- candidates ----------------------------------------------------------------- */
 
@@ -75,6 +78,40 @@ static bool candidate_is_nearer(const struct remote *remote)
 	return at != SIZE_MAX && blx__near_is_nearer(remote, at);
 }
 
+/* ---- renewals ------------------------------------------------------------------- */
+
+/* A candidate gets a copy of each open renewal of a lease, which may not outlast the move. A
+ * renewal is idempotent, and its holder counts from before the first copy. */
+static void renewals_copy(struct remote *remote)
+{
+	const struct blx__list *sent = &remote->desk.forwarded;
+
+	for (struct blx__list *link = sent->next; link != sent; link = link->next) {
+		const struct blx__request *request =
+			blx__container_of(link, struct blx__request, link);
+
+		if (request->op == BLX__OP_LEASE_KEEP &&
+			blx__remote_send_call(remote, remote->search.conn, request) != 0) {
+			return;
+		}
+	}
+}
+
+/* Only a success counts. Each refusal is left to the handle's member. */
+static void renewal_on_reply(struct remote *remote, const struct blx__frame *frame)
+{
+	struct blx__table_link *call = blx__table_find(&remote->calls, frame->id);
+	struct blx__request *request =
+		call != NULL ? blx__container_of(call, struct blx__request, call) : NULL;
+	struct blx__response response;
+
+	if (request != NULL && request->op == BLX__OP_LEASE_KEEP &&
+		blx__response_get(frame->payload, frame->len, &response) == 0 &&
+		response.code == 0) {
+		blx__request_finish(request, &response);
+	}
+}
+
 /* ---- the connection ------------------------------------------------------------- */
 
 static void search_dial(struct remote *remote);
@@ -90,8 +127,11 @@ static void search_close(struct blx__remote_search *search)
 
 static void search_ask(struct remote *remote)
 {
+	if (remote->probe.has_failed) {
+		renewals_copy(remote);
+	}
 	remote->search.asked_ns = blx__mono_ns(remote->env);
-	if (!blx__remote_probe_send(remote, remote->search.conn, 1)) {
+	if (!blx__remote_probe_send(remote, remote->search.conn, PROBE_CALL)) {
 		search_close(&remote->search);
 	}
 }
@@ -100,6 +140,7 @@ static void search_on_open(struct blx__conn *conn, const struct blx__hello *hell
 {
 	struct remote *remote = data;
 
+	remote->search.was_reached = true;
 	if (memcmp(remote->cluster_id, hello->cluster_id, sizeof remote->cluster_id) != 0) {
 		blx__conn_close(conn);
 	} else {
@@ -114,6 +155,10 @@ static void search_on_frame(struct blx__conn *conn, const struct blx__frame *fra
 	struct blx__response response;
 
 	(void)conn;
+	if (frame->kind == BLX__KIND_REPLY && frame->id != PROBE_CALL) {
+		renewal_on_reply(remote, frame);
+		return;
+	}
 	if (frame->kind != BLX__KIND_REPLY || search->asked_ns == 0) {
 		return;
 	}
@@ -132,13 +177,22 @@ static void search_on_frame(struct blx__conn *conn, const struct blx__frame *fra
 	}
 }
 
-/* An urgent search tries each member once without waiting for a tick. */
+/* An urgent search tries each member once without waiting for a tick. The pauses spare members that
+ * run, so an address where nobody listens is passed over. Only a whole round of those is a miss. */
 static void search_miss(struct remote *remote)
 {
 	struct blx__remote_search *search = &remote->search;
+	bool is_urgent = remote->probe.has_failed;
+	size_t others = remote->addresses.count - 1;
 
+	search->tried++;
+	if (is_urgent && !search->was_reached && ++search->absent < others) {
+		search_dial(remote);
+		return;
+	}
+	search->absent = 0;
 	search->misses++;
-	if (remote->probe.has_failed && search->misses + 1 < remote->addresses.count) {
+	if (is_urgent && search->tried < others) {
 		search_dial(remote);
 	} else if (search->misses >= QUICK_MISSES) {
 		search->next_ns = blx__mono_ns(remote->env) + PAUSE_NS;
@@ -175,6 +229,7 @@ static void search_dial(struct remote *remote)
 
 	if (at != SIZE_MAX && blx__mono_ns(remote->env) >= search->next_ns) {
 		search->candidate = hash_at(remote, at);
+		search->was_reached = false;
 		(void)blx__remote_connect(remote, blx__addresses_text(&remote->addresses, at), &cbs,
 			&search->conn, &why);
 	}
@@ -185,6 +240,8 @@ static void search_dial(struct remote *remote)
 static void search_begin(struct blx__remote_search *search, bool is_urgent)
 {
 	search->is_urgent = is_urgent;
+	search->tried = 0;
+	search->absent = 0;
 	search->misses = 0;
 	search->next_ns = 0;
 }

@@ -21,7 +21,10 @@ struct blx__remote_search {
 	uint64_t asked_ns;      /* of the probe in flight; 0: none */
 	unsigned passed;        /* probes in a row */
 	uint64_t passed_ns;     /* the first of these */
-	unsigned misses;        /* candidates that have failed in this search */
+	bool was_reached;       /* the candidate has said hello */
+	unsigned tried;         /* candidates that have failed in this search */
+	unsigned absent;        /* the last ones of these that were not reached */
+	unsigned misses;        /* those that were reached, and rounds without one */
 	bool is_urgent;         /* the search began because the handle's member has failed */
 	uint64_t next_ns;       /* no candidate is dialed earlier */
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['addresses', 'session', 'cancel', 'enrolled', 'join', 'op', 'remote', 'secure']
+foreach name : ['addresses', 'session', 'cancel', 'enrolled', 'join', 'op', 'remote', 'remote_search', 'secure']
   test('unit-client-' + name,
     executable('test-client-' + name, files('test_' + name + '.c'),
       include_directories: [inc_public, inc_lib, inc_tests],
