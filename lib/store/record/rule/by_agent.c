@@ -142,7 +142,8 @@ static int compare(int kind, const struct blx__item *old_item, const struct blx_
 	int rv = before != NULL ? 0 : BLX_ENOMEM;
 
 	if (rv == 0) {
-		memset(before, 0, 2 * record->size);
+		/* A record is large, and decoding clears it. The second may not get that far. */
+		*(char **)(after + record->extra_at) = NULL;
 		rv = blx__record_decode(
 			record, blx__item_value(old_item), old_item->value_len, before, NULL);
 	}

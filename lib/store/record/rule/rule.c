@@ -90,7 +90,8 @@ int blx__rule_decode(int kind, const struct blx__item *item, void **ret)
 {
 	const struct blx__record *of = blx__record_of(kind);
 
-	*ret = blx__calloc(1, of->size);
+	*ret = item != NULL ? blx__malloc(of->size)
+			    : blx__calloc(1, of->size); /* decoding clears */
 	if (*ret == NULL) {
 		return BLX_ENOMEM;
 	}
