@@ -94,6 +94,13 @@ until_true 60 leads n1
 echo '{"services": {"db": {"wanted": "running", "on": "n1", "command": ["/bin/sleep", "infinity"]},
 	"app": {"copies": 1, "on": "n1", "command": ["/bin/sleep", "infinity"], "update": {"healthy_for": "1s"}}}}' >"$dir/site.json"
 host_on 1 --timeout 60s apply "$dir/site.json" --wait
+# This user may not read the nodes.
+host_on 1 acl set services uid:65534 '/:services/*' read,list,write,watch,svc
+host_on 1 config set acl.enabled 1
+chmod o+rx "$dir" "$dir/h1"
+chmod o+w "$dir/h1/sock"
+as_user() { setpriv --reuid=65534 --regid=65534 --clear-groups "$BLIXARD" --socket "$dir/h1/sock" "$@"; }
+as_user svc start db --wait
 delay 2 600000
 delay 3 600000
 for i in 1 2; do
@@ -111,6 +118,7 @@ for i in 1 2; do
 	expect 1 "outdated" host_on $i svc status db --consistent
 	expect 3 "cannot commit writes" host_on $i deploy status app
 done
+expect 6 "outdated" as_user --timeout 3s svc start db --wait
 
 echo "-- DNS keeps an exclusive service beyond the length of a lease"
 has_waited() { host_on 1 cluster status -o json | jq -e ".commit_wait_ms > $(host_on 1 node show n1 -o json | jq .lease) + 2000"; }

@@ -61,7 +61,8 @@ static struct blx__node_facts read_node(
 	rv = node == NULL ? BLX_ENOMEM
 			  : blx__cancel_keep(blx__record_load_with_info(reader->client,
 				    BLX_RECORD_HOST, name, &opts, node, NULL, &info, NULL));
-	if (info.age_ms > BLX__AGE_SUSPECT_MS && !reader->is_checked) {
+	/* A refusal does not tell the age of the replica. */
+	if ((rv == BLX_EPERM || info.age_ms > BLX__AGE_SUSPECT_MS) && !reader->is_checked) {
 		blx__verdict_reader_check_replica(reader);
 	}
 	if (rv != 0) {

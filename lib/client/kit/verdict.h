@@ -22,7 +22,7 @@ struct blx__verdict_reader {
 };
 
 /* Finds out whether the replicas are outdated. After a failure they count as outdated. The reader
- * calls this by itself if it finds a node's record in an old replica. */
+ * calls this by itself if it finds a node's record in an old replica, or may not read it. */
 void blx__verdict_reader_check_replica(struct blx__verdict_reader *reader);
 
 /* Return the enum blx_verdict. A node whose record the client may not read is ignored. */
