@@ -239,17 +239,11 @@ static enum verdict place_all(struct placing *placing)
 
 /* ---- the step ------------------------------------------------------------------- */
 
-static enum verdict decide(struct placing *placing)
+static enum verdict choose_verdict(struct placing *placing)
 {
 	struct blx__colocated *self = placing->self;
-	enum verdict verdict;
+	enum verdict verdict = await_others(placing);
 
-	if (blx__colocation_is_busy(&placing->all) ||
-		blx__colocation_is_migrating(placing->scene, self->entry)) {
-		return WAIT;
-	}
-	placing->home = blx__colocation_home(&placing->all);
-	verdict = await_others(placing);
 	if (verdict != GIVE) {
 		return verdict;
 	}
@@ -261,6 +255,38 @@ static enum verdict decide(struct placing *placing)
 	verdict = placing->home != NULL ? join(placing) : GIVE;
 	self->is_changed = verdict == GIVE;
 	return placing->home != NULL ? verdict : place_all(placing);
+}
+
+/* True if no target has answered a migration of the colocation. That may take 30 s. */
+static bool awaits_targets(const struct placing *placing)
+{
+	const struct blx__scene *scene = placing->scene;
+
+	for (size_t i = 0; i < scene->migrations_count; i++) {
+		const struct blx__migration *record = &scene->migrations[i]->record;
+
+		if (blx__colocation_has(scene, placing->self->entry, record->service) &&
+			(record->state != BLX_MIGRATION_PREPARING ||
+				record->answer_reason != BLX_REASON_NONE)) {
+			return false;
+		}
+	}
+	return !placing->self->entry->notes->is_planned;
+}
+
+/* Until a migration begins, a member may still join the others. All else awaits its end. */
+static enum verdict decide(struct placing *placing)
+{
+	if (blx__colocation_is_busy(&placing->all)) {
+		return WAIT;
+	}
+	placing->home = blx__colocation_home(&placing->all);
+	if (!blx__colocation_is_migrating(placing->scene, placing->self->entry)) {
+		return choose_verdict(placing);
+	}
+	return placing->home != NULL && awaits_targets(placing) && choose_verdict(placing) == GIVE
+		       ? GIVE
+		       : WAIT;
 }
 
 /* No start fails while a member's program is on its way. */
