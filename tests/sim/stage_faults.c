@@ -35,6 +35,14 @@ static bool do_cut(struct sim_stage *stage, char **words)
 	return true;
 }
 
+/* mute MEMBER MEMBER: nothing of the first reaches the second */
+static bool do_mute(struct sim_stage *stage, char **words)
+{
+	sim_net_cut(&stage->cluster.net, (unsigned)(words[1][0] - 'A'),
+		(unsigned)(words[2][0] - 'A'), true);
+	return true;
+}
+
 static bool do_mend(struct sim_stage *stage, char **words)
 {
 	sim_cluster_link_all(&stage->cluster);
@@ -205,9 +213,9 @@ static bool do_lose(struct sim_stage *stage, char **words)
 	return sim_member_found(member, stage->plan.members);
 }
 
-const struct sim_stage_verb sim_stage_faults[] = {{"cut", 3, do_cut}, {"mend", 1, do_mend},
-	{"reset", 3, do_reset}, {"pause", 3, do_pause}, {"clock", 3, do_clock},
-	{"shake", 3, do_shake}, {"stall", 3, do_stall}, {"late", 3, do_stall}, {"kill", 2, do_kill},
-	{"power", 2, do_power}, {"start", 2, do_start}, {"restart", 3, do_restart},
-	{"upgrade", 2, do_upgrade}, {"downgrade", 2, do_downgrade}, {"lose", 2, do_lose},
-	{"stop", 2, do_stop}, {"sync", 3, do_sync}, {0}};
+const struct sim_stage_verb sim_stage_faults[] = {{"cut", 3, do_cut}, {"mute", 3, do_mute},
+	{"mend", 1, do_mend}, {"reset", 3, do_reset}, {"pause", 3, do_pause},
+	{"clock", 3, do_clock}, {"shake", 3, do_shake}, {"stall", 3, do_stall},
+	{"late", 3, do_stall}, {"kill", 2, do_kill}, {"power", 2, do_power}, {"start", 2, do_start},
+	{"restart", 3, do_restart}, {"upgrade", 2, do_upgrade}, {"downgrade", 2, do_downgrade},
+	{"lose", 2, do_lose}, {"stop", 2, do_stop}, {"sync", 3, do_sync}, {0}};

@@ -156,17 +156,21 @@ void blx__forward_begin(struct blx__group *group, struct blx__request *request, 
 		&holder, forward);
 }
 
-/* Returns whether the answer may never come although the connection is open. That is so if the
- * member no longer leads and is silent, like a paused process. A former leader that is not silent
- * answers by itself, and its answer is more precise than that of a retry. */
+/* Returns whether the answer of a former leader is not worth waiting for. Its answer to a write is
+ * more precise than that of a retry, so a write waits until it is silent, like a paused process.
+ * Behind a lossy link it is not silent, and still answers too late for the renewal of a lease. */
 static bool is_stuck(const struct blx__group *group, const struct forward *forward, uint64_t leader)
 {
-	uint64_t limit = blx__group_timeout_ns(group) / 2;
+	const struct blx__request *request = forward->request;
+	uint64_t heard_ns = blx__peers_heard_ns(blx__group_info(group)->peers, forward->to);
+	/* The leader of another group is known only by reports, which may be the older news. */
+	bool may_repeat = request->group == blx__group_number(group) &&
+			  !blx__request_is_write(request) &&
+			  blx__op_row(request->op)->performer == BLX__PERFORMER_LEADER;
 
-	return forward->to != leader && !blx__request_is_of_a_member(forward->request) &&
-	       blx__group_now_ns(group) -
-			       blx__peers_heard_ns(blx__group_info(group)->peers, forward->to) >
-		       limit;
+	return forward->to != leader && !blx__request_is_of_a_member(request) &&
+	       (may_repeat ||
+		       blx__group_now_ns(group) - heard_ns > blx__group_timeout_ns(group) / 2);
 }
 
 void blx__forward_take_back(struct blx__group *group, const struct blx__group_report *reports)

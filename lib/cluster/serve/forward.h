@@ -19,8 +19,9 @@ struct blx__group_report;
 void blx__forward_begin(struct blx__group *group, struct blx__request *request, uint64_t leader);
 
 /* Call when there is a new leader, and regularly if requests go to other groups. Requests that a
- * silent former leader has not answered are WAITING again. A retry is safe for the same reason as
- * after a lost connection. reports has the leader of each other group, by its number. */
+ * former leader has not answered are WAITING again, writes only if it is silent. A retry is safe
+ * for the same reason as after a lost connection. reports has the leader of each other group, by
+ * its number. */
 void blx__forward_take_back(struct blx__group *group, const struct blx__group_report *reports);
 
 /*
