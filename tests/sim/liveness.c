@@ -159,16 +159,40 @@ void sim_liveness_set_up(struct sim_liveness *liveness)
 	liveness->stage = SIM_LIVENESS_SETUP;
 }
 
+/* A member on probation gets its share of the shard groups when that ends. */
+static bool has_probation(struct sim_cluster *cluster)
+{
+	const struct sim_member *leader = sim_cluster_leader(cluster);
+	const struct blx__prefer *prefer =
+		leader != NULL ? &leader->node->shards.leading.prefer : NULL;
+
+	for (unsigned i = 0; prefer != NULL && i < prefer->count; i++) {
+		if (prefer->members[i].standing == BLX__STANDING_PROBATION) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* The hosts take the new lease at their next renewal, and leaders move to their places. */
 bool sim_liveness_is_set_up(struct sim_liveness *liveness, char *ret_why, size_t size)
 {
+	struct sim_cluster *cluster = liveness->cluster;
+	uint64_t wait_ns = 5 * SIM_S;
+
 	if (liveness->stage != SIM_LIVENESS_SETUP) {
 		return true;
 	}
+	if (cluster->groups != NULL) {
+		/* The planner balances the leaders every ten election timeouts. */
+		wait_ns += 10 * SIM_MS * cluster->plan->election_ms;
+		liveness->set_up_ns =
+			has_probation(cluster) ? cluster->world->now_ns : liveness->set_up_ns;
+	}
 	(void)snprintf(ret_why, size, "the setup of the liveness phase is at step %u",
 		liveness->setup_step);
-	return liveness->setup_step > count_startable(liveness->cluster) &&
-	       liveness->cluster->world->now_ns > liveness->set_up_ns + 5 * SIM_S;
+	return liveness->setup_step > count_startable(cluster) &&
+	       cluster->world->now_ns > liveness->set_up_ns + wait_ns;
 }
 
 /* ---- the phase ------------------------------------------------------------------ */
