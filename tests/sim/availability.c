@@ -4,6 +4,7 @@
 #include "availability_vm.h"
 #include "cluster/group/contact.h"
 #include "cluster/member/impl.h"
+#include "cluster/shard/route.h"
 #include "datasets.h"
 #include "groups.h"
 #include "listeners.h"
@@ -285,11 +286,15 @@ bool sim_has_outdated_group(
 	unsigned group = group_of_read(shards, name, item);
 	const struct blx__replica *replica =
 		group != BLX__CATALOG_NOWHERE ? blx__shards_replica(shards, group) : NULL;
+	uint64_t age_ms;
 
-	return group != BLX__SYSTEM_GROUP &&
-	       (replica == NULL ||
-		       blx__group_age_ms(replica->group) >
-			       blx__currency_limit_ms(blx__group_currency(shards->system)));
+	if (replica == NULL) {
+		return group != BLX__SYSTEM_GROUP;
+	}
+	age_ms = blx__route_age_ms(shards, replica->group, blx__item_key(item), item->key_len);
+	/* The age of group 0 itself is in the member's status. */
+	return (group != BLX__SYSTEM_GROUP || age_ms > blx__group_age_ms(shards->system)) &&
+	       age_ms > blx__currency_limit_ms(blx__group_currency(shards->system));
 }
 
 /* A member that lags in a group shows its last known records, until that replica is outdated. */

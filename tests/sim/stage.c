@@ -11,6 +11,7 @@
 #include "cluster/raft/conf.h"
 #include "cluster/raft/shed.h"
 #include "cluster/member/impl.h"
+#include "cluster/shard/route.h"
 #include "cluster/group/io/io_impl.h"
 #include "../support/script.h"
 #include "stage_disk.h"
@@ -680,6 +681,25 @@ static bool do_read(struct sim_stage *stage, char **words)
 	       ask_and_wait(stage, member, BLX__OP_GET, &body);
 }
 
+/* age MEMBER PATH: of a local read in the member's process */
+static bool do_age(struct sim_stage *stage, char **words)
+{
+	struct sim_member *member = member_of(stage, words[1]);
+	struct blx__got_here got = {.item = NULL};
+	struct blx__key key;
+
+	if (!is_there(stage, member) ||
+		blx__path_parse(words[2], strlen(words[2]), key.bytes, &key.len, NULL, NULL) != 0 ||
+		blx__route_get(&member->node->shards, key.bytes, key.len, true, &got) ==
+			BLX__EMOVED) {
+		return false;
+	}
+	if (got.item != NULL) {
+		blx__item_unref(got.item);
+	}
+	return answer(stage, got.age_ms > 1000 ? "outdated" : "current");
+}
+
 /* step MEMBER PATH PATH: its deciders put both in one transaction */
 static bool do_step(struct sim_stage *stage, char **words)
 {
@@ -789,7 +809,7 @@ static const struct sim_stage_verb verbs[] = {{"run", 2, do_run}, {"log", 2, do_
 	{"decisions", 2, do_decisions}, {"health", 2, do_health}, {"step", 4, do_step},
 	{"timeout", 2, do_timeout}, {"group", 4, do_group}, {"result", 1, do_result},
 	{"watch", 4, do_watch}, {"force", 3, do_force}, {"leaving", 2, do_leaving},
-	{"read", 3, do_read}, {0}};
+	{"read", 3, do_read}, {"age", 3, do_age}, {0}};
 
 static bool dispatch(struct sim_stage *stage, char **words, size_t count)
 {

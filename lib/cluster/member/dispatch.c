@@ -92,7 +92,15 @@ static void lead_join(struct blx__node *node, struct blx__request *request)
 
 static void answer_get(struct blx__node *node, struct blx__request *request)
 {
-	blx__answer_get(group_of(node, request), request);
+	struct blx__group *group = group_of(node, request);
+	struct blx__get get;
+
+	if (blx__get_get(request->body, request->body_len, &get) != 0) {
+		blx__request_fail(request, BLX_EPROTO, "get: the request is malformed");
+		return;
+	}
+	blx__answer_get(group, request, &get,
+		blx__route_age_ms(&node->shards, group, get.key, get.key_len));
 }
 
 static void answer_barrier(struct blx__node *node, struct blx__request *request)

@@ -20,21 +20,16 @@ static void answer_body(struct blx__request *request, int code, const struct blx
 	blx__request_finish(request, &response);
 }
 
-void blx__answer_get(struct blx__group *group, struct blx__request *request)
+void blx__answer_get(struct blx__group *group, struct blx__request *request,
+	const struct blx__get *get, uint64_t age_ms)
 {
-	struct blx__get get;
-	struct blx__got got = {0};
+	struct blx__got got = {.age_ms = age_ms};
 	struct blx__item *item = NULL;
 	struct blx__buf body;
 	int rv;
 
-	if (blx__get_get(request->body, request->body_len, &get) != 0) {
-		blx__request_fail(request, BLX_EPROTO, "get: the request is malformed");
-		return;
-	}
 	rv = blx__machine_get(
-		blx__group_machine(group), get.key, get.key_len, &item, &got.revision);
-	got.age_ms = blx__group_age_ms(group);
+		blx__group_machine(group), get->key, get->key_len, &item, &got.revision);
 	if (rv == 0) {
 		got.create_revision = item->create_revision;
 		got.mod_revision = item->mod_revision;

@@ -10,7 +10,8 @@
 #include "store/watch/views.h"
 
 /* Each function finishes the request. */
-void blx__answer_get(struct blx__group *group, struct blx__request *request);
+void blx__answer_get(struct blx__group *group, struct blx__request *request,
+	const struct blx__get *get, uint64_t age_ms);
 void blx__answer_barrier(struct blx__group *group, struct blx__request *request);
 void blx__answer_read_index(struct blx__group *group, struct blx__request *request);
 void blx__answer_view(

@@ -510,6 +510,28 @@ bool blx__route_may_read(struct blx__replica *replica, struct blx__request *requ
 	return false;
 }
 
+/* Each member has a replica of the groups with services, unless it lags. */
+uint64_t blx__route_age_ms(
+	const struct blx__shards *shards, struct blx__group *group, const uint8_t *key, size_t len)
+{
+	const struct blx__slot_move *move = shards->map != NULL ? &shards->map->move : NULL;
+	uint64_t age_ms = blx__group_age_ms(group);
+	const struct blx__replica *target;
+	uint64_t target_ms;
+
+	if (move == NULL || move->id == 0 || move->from != blx__group_number(group) ||
+		!blx__slice_has(&move->slice, key, len) ||
+		blx__machine_has_tree(blx__group_machine(group), key, len, false)) {
+		return age_ms;
+	}
+	target = shards->replicas[move->to];
+	if (target == NULL) {
+		return blx__prefix_is_of_services(&move->slice.prefix) ? UINT64_MAX : age_ms;
+	}
+	target_ms = blx__group_age_ms(target->group);
+	return target_ms > age_ms ? target_ms : age_ms;
+}
+
 int blx__route_get(struct blx__shards *shards, const uint8_t *key, size_t len, bool is_local,
 	struct blx__got_here *ret_got)
 {
@@ -523,7 +545,7 @@ int blx__route_get(struct blx__shards *shards, const uint8_t *key, size_t len, b
 		(number == BLX__SYSTEM_GROUP || atomic_load(&replica->is_readable))) {
 		rv = blx__machine_get(blx__group_machine(replica->group), key, len, &ret_got->item,
 			&ret_got->revision);
-		ret_got->age_ms = blx__group_age_ms(replica->group);
+		ret_got->age_ms = blx__route_age_ms(shards, replica->group, key, len);
 	}
 	blx__rwlock_read_end(slot);
 	return rv;

@@ -37,6 +37,12 @@ void blx__route_fail_without_quorum(struct blx__shards *shards, struct blx__requ
 /* Ends the requests that wait for a retry. */
 void blx__route_fail(struct blx__shards *shards, int code, const char *text);
 
+/* Returns the age of the group's value of that key. The target of a move may change a value that is
+ * frozen here, so the target's replica counts too. Another thread than the loop's holds the lock.
+ */
+uint64_t blx__route_age_ms(
+	const struct blx__shards *shards, struct blx__group *group, const uint8_t *key, size_t len);
+
 /* ANY THREAD. Reads a value from the replica here that has it, like blx__machine_get(). Also
  * returns its age. BLX__EMOVED: there is none, so the read needs a request. So does a key in a slot
  * unless is_local is set: how current the system group is says nothing about it. */
