@@ -42,7 +42,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__data_judge', 'blx__data_next_stamp', 'blx__data_fate_of', 'blx__data_copy_is_final', 'blx__data_copy_undo',
   'blx__gates_are_confirmed']
 # Those of mutate_liveness.c.
-sim_taps += ['blx__step_down_tick', 'blx__disk_is_unfit', 'blx__speed_assess', 'blx__disk_election_sync_ms',
+sim_taps += ['blx__step_down_tick', 'blx__disk_is_unfit', 'blx__prefer_standing', 'blx__speed_assess', 'blx__disk_election_sync_ms',
   'blx__commit_wait_tick', 'blx__remote_search_on_failure', 'blx__probation_judge']
 # Those of mutate_stories.c.
 sim_taps += ['blx__removal_v5_admits', 'blx__tend_tick', 'blx__beat_report_put', 'blx__life_called',

@@ -7,6 +7,7 @@
 #include "cluster/group/io/disk.h"
 #include "cluster/group/io/disk_monitor.h"
 #include "cluster/member/step_down.h"
+#include "cluster/plan/prefer.h"
 #include "workload/leader/decide/probation.h"
 
 __typeof__(blx__step_down_tick) __real_blx__step_down_tick;
@@ -26,6 +27,17 @@ bool __wrap_blx__disk_is_unfit(struct blx__group *group, uint64_t id)
 {
 	return sim_mutations.which == SIM_MUTATE_SLOW_RETURN ? blx__disk_is_full(group, id)
 							     : __real_blx__disk_is_unfit(group, id);
+}
+
+__typeof__(blx__prefer_standing) __real_blx__prefer_standing;
+__typeof__(blx__prefer_standing) __wrap_blx__prefer_standing;
+
+/* A slow member also lags, which alone keeps the balance from giving it a group. */
+enum blx__standing __wrap_blx__prefer_standing(const struct blx__prefer *prefer, uint64_t id)
+{
+	return sim_mutations.which == SIM_MUTATE_SLOW_RETURN
+		       ? BLX__STANDING_STEADY
+		       : __real_blx__prefer_standing(prefer, id);
 }
 
 __typeof__(blx__speed_assess) __real_blx__speed_assess;
