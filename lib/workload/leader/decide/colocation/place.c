@@ -274,19 +274,18 @@ static bool awaits_targets(const struct placing *placing)
 	return !placing->self->entry->notes->is_planned;
 }
 
-/* Until a migration begins, a member may still join the others. All else awaits its end. */
+/* A migration holds up nothing until it begins. But no start fails while it may bring a node. */
 static enum verdict decide(struct placing *placing)
 {
-	if (blx__colocation_is_busy(&placing->all)) {
+	bool is_migrating = blx__colocation_is_migrating(placing->scene, placing->self->entry);
+	enum verdict verdict;
+
+	if (blx__colocation_is_busy(&placing->all) || (is_migrating && !awaits_targets(placing))) {
 		return WAIT;
 	}
 	placing->home = blx__colocation_home(&placing->all);
-	if (!blx__colocation_is_migrating(placing->scene, placing->self->entry)) {
-		return choose_verdict(placing);
-	}
-	return placing->home != NULL && awaits_targets(placing) && choose_verdict(placing) == GIVE
-		       ? GIVE
-		       : WAIT;
+	verdict = choose_verdict(placing);
+	return is_migrating && verdict == NO_PLACE ? WAIT : verdict;
 }
 
 /* No start fails while a member's program is on its way. */
