@@ -34,7 +34,7 @@ foreach name : [
     'ports-auto', 'ports-auto-by-hand', 'ports-auto-copies', 'ports-auto-gained', 'ports-auto-returns',
     'check', 'check-migration', 'check-restart', 'order',
     'colocation', 'colocation-failover', 'colocation-leave', 'colocation-migration',
-    'colocation-join', 'colocation-reassign', 'colocation-rollback', 'colocation-silent-target',
+    'colocation-join', 'colocation-reassign', 'colocation-rollback', 'colocation-silent-target', 'colocation-lost-home',
     'contradiction', 'crash', 'drain', 'drain-broken-target', 'drain-nowhere-to-go',
     'drain-outcome', 'drain-taken-back', 'drain-target',
     'failover', 'fence-time', 'sharded-fence-time',

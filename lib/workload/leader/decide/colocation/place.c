@@ -23,6 +23,7 @@ struct placing {
 	struct blx__colocation all;
 	struct blx__colocated *self; /* that needs the place */
 	const char *home;            /* NULL: no member has a node that is not lost */
+	const char *from;            /* the node that the step relies on not having heard */
 	char node[BLX_NAME_SIZE];
 	struct blx__why why;
 };
@@ -194,6 +195,23 @@ static bool choose(struct placing *placing)
 	       (is_start && fits(placing, (struct blx__colocation_fit){.ignores_units = true}));
 }
 
+static bool is_released(const struct blx__scene_service *entry)
+{
+	return entry->owner[0] == '\0' && blx__scene_is_down(entry);
+}
+
+/* A member that stayed with its lost host would run there, if that host returned after this step.
+ */
+static void choose_from(struct placing *placing)
+{
+	BLX__COLOCATION_FOREACH (member, &placing->all) {
+		if (is_released(placing->self->entry) && blx__colocated_is_wanted(member) &&
+			member->entry->owner[0] != '\0') {
+			placing->from = member->entry->seen_node;
+		}
+	}
+}
+
 /* The move can name only one node that was not heard. It cannot see a unit or an address that it
  * takes twice. A member that is left out for such a reason joins the others afterwards. */
 static bool goes_along(struct placing *placing, struct blx__colocated *member)
@@ -212,8 +230,7 @@ static bool goes_along(struct placing *placing, struct blx__colocated *member)
 	}
 	return blx__colocated_is_wanted(member) && size <= BLX__COLOCATION_BYTES_MAX &&
 	       (entry->owner[0] != '\0' || blx__gates_are_confirmed(placing->scene, entry)) &&
-	       ((entry->owner[0] == '\0' && blx__scene_is_down(entry)) ||
-		       strcmp(entry->seen_node, placing->self->entry->seen_node) == 0) &&
+	       (is_released(entry) || strcmp(entry->seen_node, placing->from) == 0) &&
 	       blx__hand_take_unit(&member->hand, &why);
 }
 
@@ -226,6 +243,7 @@ static enum verdict place_all(struct placing *placing)
 	if (!choose(placing)) {
 		return NO_PLACE;
 	}
+	choose_from(placing);
 	BLX__COLOCATION_FOREACH (member, &placing->all) {
 		struct blx__order order = blx__scene_order_of(member->entry);
 
@@ -320,7 +338,7 @@ static enum blx__placed assign(struct placing *placing)
 enum blx__placed blx__colocation_place(const struct blx__scene *scene,
 	const struct blx__scene_service *service, struct blx__moves *moves)
 {
-	struct placing placing = {.scene = scene};
+	struct placing placing = {.scene = scene, .from = service->seen_node};
 	enum blx__placed placed = BLX__PLACED_NOWHERE;
 	struct blx__hand hand;
 	enum verdict verdict;
@@ -352,6 +370,6 @@ enum blx__placed blx__colocation_place(const struct blx__scene *scene,
 		blx__hand_rely_on_no_recovery(&hand);
 	}
 	blx__colocation_end(&placing.all, &hand);
-	blx__hand_end(&hand, moves, verdict == GIVE ? service->seen_node : NULL);
+	blx__hand_end(&hand, moves, verdict == GIVE ? placing.from : NULL);
 	return placed;
 }
