@@ -44,6 +44,13 @@ static bool is_ready(const struct blx__holder_facts *member)
 	return member != NULL && member->may_hold && member->is_up;
 }
 
+/* False: it lags, or has come and gone. */
+static bool has_good_standing(const struct blx__holder_facts *member)
+{
+	return member->standing == BLX__STANDING_SETTLING ||
+	       member->standing == BLX__STANDING_STEADY;
+}
+
 /* ---- replicas ------------------------------------------------------------------- */
 
 /* The members of a set that the cluster has. */
@@ -350,6 +357,30 @@ static bool replace_any(const struct look *look, struct blx__replicas *set)
 	return false;
 }
 
+/* Balance is not worth a weaker majority. So the new holder must be reliable, and a group with a
+ * full or slow disk keeps its sound replicas. */
+static bool balance(
+	const struct look *look, struct blx__replicas *set, uint64_t worst, unsigned cost)
+{
+	struct blx__replicas moved = *set;
+	struct holders holders;
+
+	if (!replace(look, &moved, worst, cost) && !replace_any(look, &moved)) {
+		return false;
+	}
+	holders = holders_of(look, &moved);
+	for (unsigned i = 0; i < holders.count; i++) {
+		const struct blx__holder_facts *member = holders.list[i];
+
+		if (member->is_full ||
+			(!blx__replicas_have(set, member->id) && !has_good_standing(member))) {
+			return false;
+		}
+	}
+	*set = moved;
+	return true;
+}
+
 /* Returns whether a change begins that the group could do without. */
 static bool improve(const struct look *look, struct blx__replicas *set, bool may_balance)
 {
@@ -365,8 +396,7 @@ static bool improve(const struct look *look, struct blx__replicas *set, bool may
 		blx__replicas_remove(set, worst);
 		return true;
 	}
-	return may_balance && cost != UINT32_MAX &&
-	       (replace(look, set, worst, cost) || replace_any(look, set));
+	return may_balance && cost != UINT32_MAX && balance(look, set, worst, cost);
 }
 
 static void plan_replicas(struct look *look)
@@ -520,10 +550,7 @@ static unsigned plan_rank(const struct look *look, unsigned number)
  * that lags, or that has come and gone. */
 static bool is_reliable(const struct look *look, unsigned number, uint64_t id)
 {
-	enum blx__standing standing = member_of(look, id)->standing;
-
-	return id == look->facts->reports[number].leader || standing == BLX__STANDING_SETTLING ||
-	       standing == BLX__STANDING_STEADY;
+	return id == look->facts->reports[number].leader || has_good_standing(member_of(look, id));
 }
 
 static bool may_take_over(const struct look *look, unsigned number, uint64_t id, unsigned rank)

@@ -580,6 +580,25 @@ Test(groups, a_member_that_flaps_gets_no_group_for_the_balance, .init = begin, .
 	cr_assert(led_by(1) == 4 && led_by(2) == 4 && led_by(3) == 4);
 }
 
+Test(groups, the_balance_does_not_weaken_a_majority, .init = begin, .fini = end)
+{
+	join("aaa");
+	want_groups(4);
+	(void)settle();
+	join("a");
+	members[3].standing = BLX__STANDING_PROBATION;
+	cr_assert_not(plan(), "the new holder flaps");
+
+	members[3].standing = BLX__STANDING_STEADY;
+	members[0].is_full = members[1].is_full = true;
+	(void)settle();
+	cr_assert_eq(held_by(4), 0, "each group would keep a slow disk");
+
+	members[0].is_full = members[1].is_full = false;
+	(void)settle();
+	cr_assert_eq(held_by(4), 3);
+}
+
 Test(groups, the_leader_of_a_busy_group_gives_up_its_other_groups, .init = begin, .fini = end)
 {
 	join("aaa");
