@@ -194,7 +194,8 @@ static int fsm_snapshot(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsign
 	struct blx__image *image;
 
 	if (blx__group_is_ending(group) || !blx__guard_snapshot_ok(group->guard) ||
-		blx__raft_applied(group->info.raft) < group->replayed) {
+		blx__raft_applied(group->info.raft) < group->replayed ||
+		blx__io_is_naming(group->io, blx__group_inside(group).meta->index)) {
 		return RAFT_BUSY;
 	}
 	image = blx__machine_pin(group->info.machine);

@@ -14,8 +14,7 @@
 #define QUIET_BYTES (1024 * 1024)
 
 /* A snapshot that failed for lack of space is not tried again before the next write: each attempt
- * takes a block of the log. A second snapshot of the same index would have the same name, and would
- * replace the file before the log has its record. */
+ * takes a block of the log. A second snapshot of the same state would free nothing. */
 static bool is_due(struct blx__group *group)
 {
 	struct blx__machine_stats stats;

@@ -121,7 +121,10 @@ char *blx__io_snapshot_file(const struct blx__io *io, const char *name);
 /* Returns the index in the name of the snapshot file that the log continues from. 0: none. */
 uint64_t blx__io_recorded_file(const struct blx__io *io);
 
-/* Returns the size of that file. 0: none. */
+/* Returns whether a worker gives a fetched file the name with this index. */
+bool blx__io_is_naming(const struct blx__io *io, uint64_t index);
+
+/* Returns the size of the recorded file. 0: none. */
 uint64_t blx__io_recorded_size(const struct blx__io *io);
 
 /* If the disk is tight, removes the snapshots before that file, once. */

@@ -406,6 +406,14 @@ static bool has_own_file(const struct blx__install *install)
 	       install->manifest.index == blx__io_recorded_file(install->io);
 }
 
+bool blx__io_is_naming(const struct blx__io *io, uint64_t index)
+{
+	const struct blx__install *install = io->install;
+
+	return install != NULL && install->work.run == finish_run &&
+	       install->manifest.index == index;
+}
+
 static void go_on(struct blx__install *install)
 {
 	int rv;

@@ -6,6 +6,10 @@
  * in the log makes it the current snapshot. Only then may older entries be removed.
  * Installing a snapshot: io_install.c has already fetched the file, so only the record is
  * missing.
+ *
+ * A file is named after its state, and two files of one state may differ in their bytes. The record
+ * has the CRC, so the file that it names is never replaced: a later snapshot of that state, whether
+ * taken or offered, only gets a new record.
  */
 #include "core/base/assert.h"
 #include "core/base/log.h"
@@ -201,6 +205,8 @@ static void put_run(struct blx__work *work)
 		.product = "libblixard " BLX_VERSION_STRING,
 	};
 
+	PRE(blx__image_meta(put->image)->index != put->recorded || put->recorded == 0);
+
 	put->code = blx__snapshot_write(&opts, &put->info, &put->error);
 	if (put->code == BLX_ENOSPC) {
 		/* The file is larger than expected, or another program has taken its space. */
@@ -250,6 +256,30 @@ static void on_written(struct blx__work *work)
 	blx__log(BLX__LOG_INFO, "node", "%s: snapshot at index %llu: %llu keys, %llu bytes",
 		io->group->info.identity->name, (unsigned long long)put->snapshot.index,
 		(unsigned long long)put->info.items, (unsigned long long)put->info.size);
+	put_record(put);
+}
+
+/* The state is that of the recorded file. */
+static void keep_run(struct blx__work *work)
+{
+	struct put *put = work->data;
+
+	blx__image_unref(put->image);
+	put->image = NULL;
+}
+
+static void on_kept(struct blx__work *work)
+{
+	struct put *put = work->data;
+	const struct blx__io_snapshot *recorded = &put->io->snapshot;
+
+	INVARIANT(blx__io_recorded_file(put->io) == put->recorded);
+	put->snapshot.manifest = blx__memdup(recorded->manifest, recorded->manifest_len);
+	put->snapshot.manifest_len = recorded->manifest_len;
+	if (put->snapshot.manifest == NULL) {
+		put_end(put, RAFT_NOMEM);
+		return;
+	}
 	put_record(put);
 }
 
@@ -306,7 +336,13 @@ static int put_own(struct put *put, const struct raft_snapshot *snapshot)
 	if (put->path == NULL || members_copy(put, &snapshot->configuration) != 0) {
 		return BLX_ENOMEM;
 	}
-	put->work = (struct blx__work){.run = put_run, .done = on_written, .data = put};
+	put->work = put->recorded != 0 && meta->index == put->recorded
+			    ? (struct blx__work){.run = keep_run, .done = on_kept, .data = put}
+			    : (struct blx__work){.run = put_run, .done = on_written, .data = put};
+	if (io->fetched != NULL && blx__image_meta(io->fetched)->index == meta->index) {
+		blx__image_unref(io->fetched); /* its file will be gone */
+		io->fetched = NULL;
+	}
 	blx__list_init(&put->work.link);
 	io->writing = meta->index;
 	io->works++;
