@@ -85,7 +85,7 @@ static void sessions_put(const struct fuzz_pair *pair, struct blx__buf *cargo)
 
 	if (image != NULL && blx__image_sessions_since(image, 0, &sessions) == 0) {
 		for (i = 0; i < sessions.count; i++) {
-			blx__cargo_put_session(cargo, sessions.list[i]);
+			blx__cargo_put_session(cargo, sessions.list[i], i % 2 == 0);
 		}
 	}
 	blx__free(sessions.list);

@@ -190,16 +190,16 @@ enum blx__custody __wrap_blx__holdings_custody(
 }
 
 int __real_blx__callers_merge(struct blx__callers *callers, const struct blx__caller *from,
-	const struct blx__callers_now *now);
+	const struct blx__callers_now *now, bool is_timed);
 int __wrap_blx__callers_merge(struct blx__callers *callers, const struct blx__caller *from,
-	const struct blx__callers_now *now);
+	const struct blx__callers_now *now, bool is_timed);
 
 int __wrap_blx__callers_merge(struct blx__callers *callers, const struct blx__caller *from,
-	const struct blx__callers_now *now)
+	const struct blx__callers_now *now, bool is_timed)
 {
 	return sim_mutations.which == SIM_MUTATE_LOST_SESSIONS
 		       ? 0
-		       : __real_blx__callers_merge(callers, from, now);
+		       : __real_blx__callers_merge(callers, from, now, is_timed);
 }
 
 /* ---- watches ---- */

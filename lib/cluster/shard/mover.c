@@ -198,13 +198,16 @@ static void sessions_list(struct blx__replica *replica)
 }
 
 /* Returns whether all listed sessions are loaded. */
-static bool load_sessions(struct blx__mover *mover)
+static bool load_sessions(struct blx__replica *replica)
 {
+	struct blx__mover *mover = &replica->mover;
+	bool is_timed = blx__group_version(replica->group) >= BLX__FORMAT_TIMED_SESSIONS;
 	unsigned pieces;
 
 	for (pieces = 0; mover->session < mover->sessions.count && !is_full(mover, pieces, 1);
 		pieces++) {
-		blx__cargo_put_session(&mover->cargo, mover->sessions.list[mover->session++]);
+		blx__cargo_put_session(
+			&mover->cargo, mover->sessions.list[mover->session++], is_timed);
 	}
 	return mover->session == mover->sessions.count;
 }
@@ -331,7 +334,7 @@ static void load(struct blx__replica *replica)
 	if (mover->stage == BLX__MOVER_VALUES && load_values(replica)) {
 		mover->stage = BLX__MOVER_SESSIONS;
 		sessions_list(replica);
-	} else if (mover->stage == BLX__MOVER_SESSIONS && load_sessions(mover)) {
+	} else if (mover->stage == BLX__MOVER_SESSIONS && load_sessions(replica)) {
 		mover->stage = BLX__MOVER_CHANGES;
 		mover->parts_left = 2 * (changes / BLX__CARGO_PIECES) + 4;
 		sessions_drop(mover);
@@ -349,7 +352,7 @@ static void load(struct blx__replica *replica)
 			sessions_list(replica);
 		}
 	}
-	if (mover->stage == BLX__MOVER_LAST_SESSIONS && load_sessions(mover)) {
+	if (mover->stage == BLX__MOVER_LAST_SESSIONS && load_sessions(replica)) {
 		mover->stage = BLX__MOVER_ARRIVE;
 	}
 }

@@ -197,6 +197,9 @@
 /* The first version in which a VM may allow late writes. */
 #define BLX__FORMAT_LATE_DISKS 7
 
+/* The first version in which a move of slots revives no expired session: machine/shard/cargo.h. */
+#define BLX__FORMAT_TIMED_SESSIONS 7
+
 /* The formats that have an extension. */
 enum blx__format_place {
 	BLX__FORMAT_ENTRY = 0,    /* machine/command.h */

@@ -185,17 +185,20 @@ static enum blx__callers_verdict refuse(struct blx__reply *ret_reply, int code)
 	return BLX__CALLERS_REFUSED;
 }
 
-/* Returns whether a new session with this birth time may start. Refuses it if the session
- * may have existed before and been evicted. A birth time equal to the floor is refused,
- * because the floor is the birth time of an evicted session. The floor starts at 0, so a
- * session born at time 0 is always refused. */
+/* Returns whether a session with this birth time may have existed, and then have expired or been
+ * evicted. The floor is the birth time of an evicted session. It starts at 0, so a session born at
+ * time 0 never begins. */
+static bool may_have_ended(const struct blx__callers *callers, int64_t born_ms, int64_t time_ms)
+{
+	return born_ms < time_ms - BLX__SESSION_TTL_MS || born_ms <= callers->set.floor_ms;
+}
+
 static bool may_begin(
 	const struct blx__callers *callers, const struct blx__command *command, int64_t time_ms)
 {
 	int64_t born = (int64_t)command->session_born_ms;
 
-	return born >= time_ms - BLX__SESSION_TTL_MS && born > callers->set.floor_ms &&
-	       born - BLX__SESSION_TTL_MS <= time_ms;
+	return !may_have_ended(callers, born, time_ms) && born - BLX__SESSION_TTL_MS <= time_ms;
 }
 
 /* Limits the floor to the cluster's time. A caller may claim a birth time ahead of it, and
@@ -432,10 +435,10 @@ int blx__callers_limit(struct blx__callers *callers, uint64_t bytes_max)
 
 /* ---- sessions from another group -------------------------------------------------------- */
 
-/* A session that may have been evicted here stays unknown. Otherwise a retry of what it wrote here
- * would find it, without that reply. */
+/* A session that may have ended here stays unknown. Otherwise a retry of what it wrote here would
+ * find it, without that reply. */
 int blx__callers_merge(struct blx__callers *callers, const struct blx__caller *from,
-	const struct blx__callers_now *now)
+	const struct blx__callers_now *now, bool is_timed)
 {
 	struct blx__command first = {
 		.session = from->id, .session_born_ms = (uint64_t)from->born_ms};
@@ -443,7 +446,7 @@ int blx__callers_merge(struct blx__callers *callers, const struct blx__caller *f
 	struct blx__caller *caller;
 	int rv = 0;
 
-	if (slot == NONE && from->born_ms <= callers->set.floor_ms) {
+	if (slot == NONE && may_have_ended(callers, from->born_ms, is_timed ? now->time_ms : 0)) {
 		return 0;
 	}
 	if (slot == NONE) {

@@ -79,9 +79,10 @@ enum blx__callers_verdict blx__callers_peek(const struct blx__callers *callers,
 	struct blx__reply *ret_reply);
 
 /* Adds what another group knows of a session. The sessions of one command must come in ascending
- * order of their ids, which is their order after a restart. BLX_ENOMEM. */
+ * order of their ids, which is their order after a restart. is_timed: that of the cargo.
+ * BLX_ENOMEM. */
 int blx__callers_merge(struct blx__callers *callers, const struct blx__caller *from,
-	const struct blx__callers_now *now);
+	const struct blx__callers_now *now, bool is_timed);
 
 /* Evicts the sessions that another group may have evicted. BLX_ENOMEM. */
 int blx__callers_raise_floor(struct blx__callers *callers, int64_t floor_ms);

@@ -23,13 +23,13 @@ void blx__cargo_put_gone(struct blx__buf *buf, const uint8_t *key, size_t key_le
 	blx__put_bytes(buf, key, key_len);
 }
 
-void blx__cargo_put_session(struct blx__buf *buf, const struct blx__caller *caller)
+void blx__cargo_put_session(struct blx__buf *buf, const struct blx__caller *caller, bool is_timed)
 {
 	struct blx__buf state;
 
 	blx__buf_init(&state);
 	blx__caller_encode(caller, &state);
-	blx__put_u8(buf, BLX__CARGO_SESSION);
+	blx__put_u8(buf, is_timed ? BLX__CARGO_TIMED_SESSION : BLX__CARGO_SESSION);
 	blx__put_u64(buf, caller->id);
 	blx__put_bytes(buf, state.data, state.len);
 	buf->failed = buf->failed || !blx__buf_ok(&state);
@@ -44,7 +44,9 @@ bool blx__cargo_get(struct blx__reader *reader, struct blx__cargo *ret_cargo)
 		return false;
 	}
 	*ret_cargo = (struct blx__cargo){.kind = blx__get_u8(reader)};
-	if (ret_cargo->kind == BLX__CARGO_SESSION) {
+	ret_cargo->is_timed = ret_cargo->kind == BLX__CARGO_TIMED_SESSION;
+	if (ret_cargo->kind == BLX__CARGO_SESSION || ret_cargo->is_timed) {
+		ret_cargo->kind = BLX__CARGO_SESSION;
 		ret_cargo->session = blx__get_u64(reader);
 		item->value = blx__get_bytes(reader, reader->len, &item->value_len);
 		reader->failed = reader->failed || ret_cargo->session == 0;

@@ -326,9 +326,9 @@ static int unload_session(struct unloading *unloading, const struct blx__cargo *
 
 	unloading->session = cargo->session;
 	if (rv == 0) {
-		rv = unloading->is_trial
-			     ? 0
-			     : blx__callers_merge(&unloading->machine->callers, caller, &now);
+		rv = unloading->is_trial ? 0
+					 : blx__callers_merge(&unloading->machine->callers, caller,
+						   &now, cargo->is_timed);
 		blx__caller_unref(caller);
 	}
 	return rv;

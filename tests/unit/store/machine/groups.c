@@ -350,7 +350,7 @@ static void load(struct blx__ledger_command *command, struct blx__buf *cargo)
 	}
 	cr_assert_eq(blx__image_sessions_since(image, 0, &sessions), 0);
 	for (i = 0; i < sessions.count; i++) {
-		blx__cargo_put_session(cargo, sessions.list[i]);
+		blx__cargo_put_session(cargo, sessions.list[i], true);
 	}
 	command->revision = blx__image_meta(image)->revision;
 	command->bytes = span_of(cargo);

@@ -506,8 +506,25 @@ Test(callers, a_move_does_not_merge_the_sessions_of_two_subjects)
 	struct blx__callers target;
 
 	(void)table_init(&target, ALICE, 1);
-	cr_assert_eq(blx__callers_merge(&target, table_init(&source, BOB, 2), &now), 0);
+	cr_assert_eq(blx__callers_merge(&target, table_init(&source, BOB, 2), &now, true), 0);
 	cr_assert_eq(peek(&target, ALICE, 2), BLX__CALLERS_APPLY);
+	blx__callers_finish(&source);
+	blx__callers_finish(&target);
+}
+
+/* The logs of earlier versions must replay to the same state. */
+Test(callers, a_move_of_an_earlier_version_brings_a_session_of_any_age)
+{
+	struct blx__callers_now now = {.time_ms = NOW + 2 * BLX__SESSION_TTL_MS, .index = 2};
+	struct blx__callers source;
+	struct blx__callers target;
+	const struct blx__caller *caller = table_init(&source, ALICE, 1);
+
+	blx__callers_init(&target);
+	cr_assert_eq(blx__callers_merge(&target, caller, &now, true), 0);
+	cr_assert_not(blx__callers_have(&target, caller->id));
+	cr_assert_eq(blx__callers_merge(&target, caller, &now, false), 0);
+	cr_assert(blx__callers_have(&target, caller->id));
 	blx__callers_finish(&source);
 	blx__callers_finish(&target);
 }

@@ -341,6 +341,18 @@ Test(machine_move, an_evicted_session_does_not_return_with_a_move, SHARDED)
 	cr_assert_str_eq(group_get(2, "c"), "1/1");
 }
 
+Test(machine_move, an_expired_session_does_not_return_with_a_move, SHARDED)
+{
+	cr_assert_eq(group_write(1, 1, "e=1"), 0);
+	cr_assert_eq(group_write(2, 2, "c=1"), 0);
+	groups[2].steady.time_ms += BLX__SESSION_TTL_MS + 1;
+
+	move_e(0);
+
+	cr_assert_eq(group_write(2, 2, "c=1"), BLX_ESESSION);
+	cr_assert_str_eq(group_get(2, "c"), "1/1");
+}
+
 Test(machine_move, an_expired_session_does_not_begin_in_a_target_whose_clock_lags, SHARDED)
 {
 	cr_assert_eq(group_write(1, 1, "e=1"), 0);
