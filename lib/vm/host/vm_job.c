@@ -492,15 +492,21 @@ static void fail_exited(struct blx__vm_job *job)
 
 /* The helper waits for a socket, and cannot tell a slow QEMU from one that has exited. It gets some
  * time, because it may have ended that QEMU itself. A guest that this job has not started may be
- * restarted by systemd. */
+ * restarted by systemd. The wait also ends for a job that is no longer wanted, since the host
+ * reports no stop before that. */
 static void check_awaited(struct blx__vm_job *job)
 {
 	struct blx__vmm *vmm = job->entry->agent->vmm;
 
-	if (is_settled(job) &&
-		(job->task == BLX__VM_WAKE ? blx__agent_is_down(job->entry) : has_exited(job))) {
-		vmm->ops->cancel(vmm, &job->helper);
+	if (!is_settled(job) ||
+		!(job->task == BLX__VM_WAKE ? blx__agent_is_down(job->entry) : has_exited(job))) {
+		return;
+	}
+	vmm->ops->cancel(vmm, &job->helper);
+	if (may_continue(job)) {
 		fail_exited(job);
+	} else {
+		fail(job, BLX_ECANCELED, "canceled");
 	}
 }
 
@@ -520,7 +526,7 @@ void blx__vm_job_resume(struct blx__vm_job *job)
 {
 	if (job->state == BLX__VM_JOB_GATE) {
 		end_wait(job);
-	} else if (job->state == BLX__VM_JOB_HELPER && may_continue(job) &&
+	} else if (job->state == BLX__VM_JOB_HELPER &&
 		   (*job->stage == WAKE || *job->stage == RECEIVE)) {
 		check_awaited(job);
 	}
