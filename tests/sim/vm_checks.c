@@ -6,7 +6,12 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "cluster.h"
+#include "cluster/group/impl.h"
+#include "cluster/shard/replica.h"
+#include "groups.h"
 #include "sim/world/memory.h"
+#include "store/kv/path.h"
+#include "store/machine/machine_impl.h"
 #include "store/record/table/fields.h"
 #include "store/record/vm/vm.h"
 
@@ -161,6 +166,40 @@ static void see_claim(struct sim_vms *vms, const char *name, const struct blx__i
 		item != NULL ? holder : "free");
 }
 
+/* Returns whether a transaction over groups has yet to end in the group of the VM. */
+static bool is_locked(const struct sim_vm *vm)
+{
+	const struct sim_cluster *cluster = vm->vms->cluster;
+	struct blx__lock_question question = {.ticket_max = UINT64_MAX};
+	struct blx__key key;
+	bool is = false;
+
+	(void)blx__key_child("a vm", ":vms", vm->name, &key, NULL);
+	for (unsigned i = 0; i < cluster->count; i++) {
+		for (unsigned group = 1; !is && group <= SIM_GROUPS_MAX; group++) {
+			struct blx__replica *replica =
+				sim_groups_replica(&cluster->members[i], group);
+			struct blx__machine *machine;
+
+			if (replica != NULL) {
+				machine = blx__group_machine(replica->group);
+				question.hash =
+					blx__holdings_lock(&machine->holdings, key.bytes, key.len);
+				is = blx__ledger_is_locked(machine->ledger, &question);
+			}
+		}
+	}
+	return is;
+}
+
+/* The transaction that frees a claim commits in group 0, and changes the record afterwards. Until
+ * then the record is locked, so no consistent read shows the value. */
+static bool has_value(const struct sim_vm *vm, unsigned kind, unsigned value)
+{
+	return vm->records.is_active && vm->records.addresses.of[kind] == value &&
+	       (vm->vms->claims[kind][value] == vm || !is_locked(vm));
+}
+
 /* A VM at rest may name an address that is in use. Its start then fails. */
 static void check_addresses(const struct sim_vm *vm)
 {
@@ -174,8 +213,7 @@ static void check_addresses(const struct sim_vm *vm)
 		for (kind = 0; kind < SIM_KINDS; kind++) {
 			unsigned value = vm->records.addresses.of[kind];
 
-			if (value != 0 && other != vm && other->records.is_active &&
-				other->records.addresses.of[kind] == value) {
+			if (value != 0 && other != vm && has_value(other, kind, value)) {
 				sim_fail(vms->world, "the %s %u belongs to %s and to %s",
 					kinds[kind], value, other->name, vm->name);
 			}
