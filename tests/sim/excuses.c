@@ -36,7 +36,7 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 		"the leader of a group, its term or its voters are new"},
 	[SIM_EXCUSE_SLOT_MOVES] = {"slot-moves", T | R | H, "operate/shards.md#rules-and-slots",
 		FAULT, 30, "the slot of the service moves to another group"},
-	[SIM_EXCUSE_UNCONFIRMED_SLOTS] = {"unconfirmed-slots", R | H, SHARDS, FAULT, 30,
+	[SIM_EXCUSE_UNCONFIRMED_SLOTS] = {"unconfirmed-slots", T | R | H, SHARDS, FAULT, 30,
 		"the host or the group's leader has not confirmed its replicas since its start"},
 	[SIM_EXCUSE_LEADERS_WRITE] = {"leaders-write", H,
 		"design/fencing.md#services-never-two-copies", FAULT, 30,
