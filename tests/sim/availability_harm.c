@@ -517,6 +517,11 @@ static enum sim_excuse judge_unready(struct sim_availability *judge, const struc
 	since_ns = is_brief ? instance->ready_ns : since_ns;
 	sim_restart_merge(&instance->unreported,
 		sim_shard_examine(&judge->conditions, claim->name, claim->host).steps);
+	/* The group that the node lags in may lose its services before the node's next report. */
+	if (claim->node != NULL && claim->node->lagging_group != 0) {
+		sim_restart_merge(
+			&instance->unreported, sim_shards_since(&judge->conditions, claim->host));
+	}
 	if (claim->node != NULL && claim->node->member == 0) { /* an operator has replaced it */
 		sim_restart_at(&instance->unreported, now_of(judge), SIM_EXCUSE_DRAIN);
 	}
