@@ -16,6 +16,9 @@
 
 #include <string.h>
 
+/* A host reports a download as Slow after this time: docs/design/programs.md. */
+#define SLOW_FETCH_NS (20 * SIM_S)
+
 /* ---- hosts that fit ------------------------------------------------------------- */
 
 bool sim_host_doubts_lease(const struct sim_availability *judge, unsigned host)
@@ -174,6 +177,21 @@ static enum sim_excuse excuse_first_start(
 	return SIM_JUDGED;
 }
 
+/* After a command, a service that has stopped waits for the download of a host that it prefers. */
+static bool awaits_download(const struct sim_availability *judge, const struct sim_claim *claim)
+{
+	bool is_fetched = false;
+
+	for (unsigned i = 0; i < judge->cluster->count; i++) {
+		is_fetched |=
+			(judge->takes_work >> i & 1) != 0 &&
+			sim_programs_lack(&judge->cluster->members[i].manager.list[claim->unit]);
+	}
+	return is_fetched && claim->service->reason == BLX_REASON_PROGRAM_PENDING &&
+	       claim->service->seen == BLX_SERVICE_STOPPED &&
+	       judge->cluster->world->now_ns - judge->disturbed[claim->unit].at_ns < SLOW_FETCH_NS;
+}
+
 enum sim_excuse sim_excuse_placement(
 	const struct sim_availability *judge, const struct sim_claim *claim)
 {
@@ -198,6 +216,9 @@ enum sim_excuse sim_excuse_placement(
 	}
 	if (service->migration[0] != '\0' && !sim_service_flees(judge, claim->unit)) {
 		return SIM_EXCUSE_MIGRATION;
+	}
+	if (awaits_download(judge, claim)) {
+		return SIM_EXCUSE_COMMAND;
 	}
 	return service->reason == BLX_REASON_GATE_PENDING ? excuse_first_start(judge, claim)
 							  : SIM_JUDGED;
