@@ -4,6 +4,7 @@
 #include "core/base/codec.h"
 #include "drive.h"
 #include "entries.h"
+#include "store/machine/session/caller.h"
 #include "support/seed.h"
 #include "support/test.h"
 
