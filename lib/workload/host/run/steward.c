@@ -37,8 +37,9 @@
 #define REPORT_NS (500 * BLX__NS_PER_MS)
 
 /* A pass of the agent visits each service of this host. So the pause between two passes grows with
- * their number. Otherwise the work of a mass start would grow with the square of its size. */
-#define PAUSE_EACH_NS UINT64_C(20000)
+ * their number. Otherwise the work of a mass start would grow with the square of its size. With
+ * cold caches, a visit takes about a twentieth of its pause. */
+#define PAUSE_EACH_NS UINT64_C(100000)
 #define PAUSE_MIN_NS  (2 * BLX__NS_PER_MS) /* a shorter one is left out */
 #define PAUSE_MAX_NS  (100 * BLX__NS_PER_MS)
 
