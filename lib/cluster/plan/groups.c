@@ -22,7 +22,8 @@
 struct look {
 	const struct blx__groups_facts *facts;
 	struct blx__shard_map *map;
-	unsigned group; /* whose replicas are being chosen */
+	unsigned group;    /* whose replicas are being chosen */
+	bool is_balancing; /* a new holder must be reliable */
 	/* How many replicas the map wants on each member, in the order of the facts. */
 	uint8_t replicas[BLX__PREFER_MEMBERS_MAX];
 };
@@ -132,7 +133,8 @@ static const struct blx__holder_facts *best_for(
 		const struct blx__holder_facts *member = &look->facts->members[i];
 		unsigned cost;
 
-		if (!is_ready(member) || member->id == but || blx__replicas_have(set, member->id)) {
+		if (!is_ready(member) || member->id == but || blx__replicas_have(set, member->id) ||
+			(look->is_balancing && (member->is_full || !has_good_standing(member)))) {
 			continue;
 		}
 		cost = cost_of(look, &holders, member);
@@ -363,17 +365,16 @@ static bool balance(
 	const struct look *look, struct blx__replicas *set, uint64_t worst, unsigned cost)
 {
 	struct blx__replicas moved = *set;
+	struct look balancing = *look;
 	struct holders holders;
 
-	if (!replace(look, &moved, worst, cost) && !replace_any(look, &moved)) {
+	balancing.is_balancing = true;
+	if (!replace(&balancing, &moved, worst, cost) && !replace_any(&balancing, &moved)) {
 		return false;
 	}
 	holders = holders_of(look, &moved);
 	for (unsigned i = 0; i < holders.count; i++) {
-		const struct blx__holder_facts *member = holders.list[i];
-
-		if (member->is_full ||
-			(!blx__replicas_have(set, member->id) && !has_good_standing(member))) {
+		if (holders.list[i]->is_full) {
 			return false;
 		}
 	}

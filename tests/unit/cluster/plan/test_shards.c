@@ -599,6 +599,18 @@ Test(groups, the_balance_does_not_weaken_a_majority, .init = begin, .fini = end)
 	cr_assert_eq(held_by(4), 3);
 }
 
+Test(groups, a_member_that_flaps_does_not_block_the_balance, .init = begin, .fini = end)
+{
+	join("aaa");
+	want_groups(4);
+	(void)settle();
+	join("aa");
+	members[3].standing = BLX__STANDING_PROBATION;
+	(void)settle();
+	cr_assert_eq(held_by(4), 0);
+	cr_assert_eq(held_by(5), 3);
+}
+
 Test(groups, the_leader_of_a_busy_group_gives_up_its_other_groups, .init = begin, .fini = end)
 {
 	join("aaa");
