@@ -43,15 +43,26 @@ bool blx__colocation_has(
 	       (other != NULL && strcmp(other->colocation, service->colocation) == 0);
 }
 
-bool blx__colocation_is_migrating(
+enum blx__colocation_migration blx__colocation_migration_of(
 	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
+	enum blx__colocation_migration found = BLX__COLOCATION_STAYS;
+
 	for (size_t i = 0; i < scene->migrations_count; i++) {
-		if (blx__colocation_has(scene, service, scene->migrations[i]->record.service)) {
-			return true;
+		const struct blx__migration *record = &scene->migrations[i]->record;
+
+		if (!blx__colocation_has(scene, service, record->service)) {
+			continue;
 		}
+		if (record->state != BLX_MIGRATION_PREPARING ||
+			record->answer_reason != BLX_REASON_NONE) {
+			return BLX__COLOCATION_MOVES;
+		}
+		found = BLX__COLOCATION_ASKS;
 	}
-	return blx__scene_is_colocated(scene, service) && service->notes->is_planned;
+	return blx__scene_is_colocated(scene, service) && service->notes->is_planned
+		       ? BLX__COLOCATION_MOVES
+		       : found;
 }
 
 void blx__colocation_note_planned(

@@ -37,9 +37,22 @@ static inline bool blx__colocated_is_wanted(const struct blx__colocated *member)
 /* True if the service of that name is this one, or is of its colocation. */
 bool blx__colocation_has(
 	const struct blx__scene *scene, const struct blx__scene_service *service, const char *name);
-/* True if a migration of such a service is requested. */
-bool blx__colocation_is_migrating(
+
+/* How far the migrations of such services have come. */
+enum blx__colocation_migration {
+	BLX__COLOCATION_STAYS,
+	BLX__COLOCATION_ASKS, /* no target has answered, which may take 30 s */
+	BLX__COLOCATION_MOVES
+};
+enum blx__colocation_migration blx__colocation_migration_of(
 	const struct blx__scene *scene, const struct blx__scene_service *service);
+
+static inline bool blx__colocation_is_migrating(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	return blx__colocation_migration_of(scene, service) != BLX__COLOCATION_STAYS;
+}
+
 /* Notes that this look requests one. */
 void blx__colocation_note_planned(
 	const struct blx__scene *scene, const struct blx__scene_service *service);

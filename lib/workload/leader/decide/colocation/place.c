@@ -275,35 +275,19 @@ static enum verdict choose_verdict(struct placing *placing)
 	return placing->home != NULL ? verdict : place_all(placing);
 }
 
-/* True if no target has answered a migration of the colocation. That may take 30 s. */
-static bool awaits_targets(const struct placing *placing)
-{
-	const struct blx__scene *scene = placing->scene;
-
-	for (size_t i = 0; i < scene->migrations_count; i++) {
-		const struct blx__migration *record = &scene->migrations[i]->record;
-
-		if (blx__colocation_has(scene, placing->self->entry, record->service) &&
-			(record->state != BLX_MIGRATION_PREPARING ||
-				record->answer_reason != BLX_REASON_NONE)) {
-			return false;
-		}
-	}
-	return !placing->self->entry->notes->is_planned;
-}
-
 /* A migration holds up nothing until it begins. But no start fails while it may bring a node. */
 static enum verdict decide(struct placing *placing)
 {
-	bool is_migrating = blx__colocation_is_migrating(placing->scene, placing->self->entry);
+	enum blx__colocation_migration migration =
+		blx__colocation_migration_of(placing->scene, placing->self->entry);
 	enum verdict verdict;
 
-	if (blx__colocation_is_busy(&placing->all) || (is_migrating && !awaits_targets(placing))) {
+	if (blx__colocation_is_busy(&placing->all) || migration == BLX__COLOCATION_MOVES) {
 		return WAIT;
 	}
 	placing->home = blx__colocation_home(&placing->all);
 	verdict = choose_verdict(placing);
-	return is_migrating && verdict == NO_PLACE ? WAIT : verdict;
+	return migration == BLX__COLOCATION_ASKS && verdict == NO_PLACE ? WAIT : verdict;
 }
 
 /* No start fails while a member's program is on its way. */
