@@ -167,11 +167,13 @@ static void note_checked_start(struct sim_dataset *set, const struct sim_unit *u
 	set->may_need_operator = set->record.data_accepted[0] != '\0';
 }
 
-/* A start may be on its way to systemd when the data is declared. */
-static bool must_know_data(const struct sim_dataset *set)
+/* A start may be on its way to systemd when the data is declared, or reaches the host. */
+static bool must_know_data(const struct sim_dataset *set, unsigned host)
 {
-	return set->was_declared && !set->is_first &&
-	       world_of(set)->now_ns > set->declared_ns + SIM_S;
+	uint64_t now_ns = world_of(set)->now_ns;
+
+	return set->was_declared && !set->is_first && now_ns > set->declared_ns + SIM_S &&
+	       now_ns > set->hosts[host].unaware_ns + SIM_S;
 }
 
 void sim_data_see_start(const struct sim_unit *unit)
@@ -191,7 +193,7 @@ void sim_data_see_start(const struct sim_unit *unit)
 		return;
 	}
 	dir = sim_dataset_find(set, host);
-	if ((unit->parts.has_data || must_know_data(set)) && !is_excused(set)) {
+	if ((unit->parts.has_data || must_know_data(set, host)) && !is_excused(set)) {
 		judge_late_writes(set, host);
 		judge_directory(set, host, dir);
 		note_checked_start(set, unit);

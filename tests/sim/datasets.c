@@ -2,6 +2,7 @@
 #include "datasets.h"
 
 #include "availability.h"
+#include "meddler.h"
 #include "store/record/table/fields.h"
 
 #include <stdio.h>
@@ -84,6 +85,23 @@ void sim_dataset_write(struct sim_dataset *set, unsigned host)
 	sim_replication_send(set, host);
 }
 
+static void note_awareness(struct sim_dataset *set, unsigned number)
+{
+	static struct blx__service own;
+	const struct sim_member *member = &set->all->cluster->members[number];
+	struct sim_dataset_host *host = &set->hosts[number];
+
+	if (host->has_declaration || !sim_dataset_is_declared(set)) {
+		return;
+	}
+	host->has_declaration = sim_member_is_up(member) &&
+				sim_record_read(member, BLX_RECORD_SERVICE, set->name, &own) != 0 &&
+				own.data.path[0] != '\0';
+	if (!host->has_declaration) {
+		host->unaware_ns = set->all->cluster->world->now_ns;
+	}
+}
+
 static void on_write(struct sim_event *event)
 {
 	struct sim_dataset *set = event->data;
@@ -92,6 +110,7 @@ static void on_write(struct sim_event *event)
 	sim_event_after(
 		set->all->cluster->world, event, sim_between(&set->all->rng, 5, 150) * SIM_MS);
 	if (host < SIM_HOSTS_MAX) {
+		note_awareness(set, host);
 		sim_dataset_write(set, host);
 	}
 }
@@ -177,6 +196,9 @@ static void see_declaration(struct sim_dataset *set)
 	set->was_declared = true;
 	set->declared_ns = set->all->cluster->world->now_ns;
 	set->is_undeclared = false;
+	for (unsigned i = 0; i < SIM_HOSTS_MAX; i++) {
+		set->hosts[i].has_declaration = false;
+	}
 }
 
 static void see_service(struct sim_dataset *set, const struct blx__item *item)

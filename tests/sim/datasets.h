@@ -63,7 +63,9 @@ struct sim_dataset_host {
 	struct blx__data_stamp prepared; /* what the record had at its PREPARE */
 	struct blx__data_stamp used;     /* the last one that a start had, or that closed a run */
 	bool is_prepared;
-	bool is_inherited; /* it has had no stamp since it took the name of a removed host */
+	bool has_declaration; /* its replica has had it, while the service ran there */
+	uint64_t unaware_ns;  /* when it last ran the service before that */
+	bool is_inherited;    /* it has had no stamp since it took the name of a removed host */
 	/* A ring of the latest. Each attempt at a start makes another id, and the commit of an
 	 * attempt that was given up may still arrive. */
 	struct sim_acceptance acceptances[SIM_ACCEPTANCES];
