@@ -65,10 +65,10 @@ static void judge_record(struct sim_availability *judge, const struct sim_claim 
 		return;
 	}
 	claim.host = sim_host_named(judge->cluster, record.host_node);
-	claim.node = claim.host != NULL && sim_record_read(claim.member, BLX_RECORD_HOST,
-						   record.host_node, &node) != 0
-			     ? &node
-			     : NULL;
+	if (sim_record_read(claim.member, BLX_RECORD_HOST, record.host_node, &node) == 0) {
+		return; /* client/kit/verdict.c and ops/base/verdicts.h call it Unconfirmed */
+	}
+	claim.node = claim.host != NULL ? &node : NULL;
 	claim.verdict = blx__verdict_of(
 		blx__verdict_decide(blx__vm_facts_of(&record), blx__node_facts_of(claim.node), 0));
 	if (claim.verdict != BLX_VERDICT_READY ||
