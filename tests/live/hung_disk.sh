@@ -13,6 +13,11 @@ probe_says() { [[ $(probe "$1") == *"$2"* ]]; }
 health_is() { [ "$(on "$1" health -o json | jq -r '"\(.health) \(.quorum_margin)"')" = "$2" ]; }
 is_follower() { status_is "$1" state follower; }
 is_stale() { [[ $(on "$1" svc ls 2>&1) == *"the cluster cannot commit writes, as of"* ]]; }
+# Leaves the first answer after the stall in $said. Until then, the member says that it is outdated.
+knows_of_commits() {
+	said=$(on "$1" svc ls 2>&1)
+	[[ $said != *"cannot commit writes, as of"* && $said != *"no leader, as of"* ]]
+}
 
 echo "-- the check of a slow disk takes its duration"
 ln -s 300 "$dir/check.delay"
@@ -57,7 +62,8 @@ expect 6 "cannot commit writes" on b --timeout 2s cluster wait
 status_is a state leader || fail "a has stepped down"
 mend c
 until_true 20 on a --timeout 1s kv put /a 4
-[[ $(on b svc ls 2>&1) == *"lags behind the leader"* ]] || fail "b counts as current: $(on b svc ls 2>&1)"
+until_true 20 knows_of_commits b
+[[ $said == *"lags behind the leader"* ]] || fail "b counts as current: $said"
 mend b
 until_true 40 health_is a "Healthy 1"
 expect_soon 0 "ok" probe a
