@@ -27,3 +27,18 @@ Test(evidence, a_failed_check_is_owed_behind_another_report)
 	blx__agent_evidence_poll(&entry, &step, true);
 	cr_assert_eq(blx__agent_report_state(&entry, 2 * BLX__NS_PER_S), BLX__REPORT_OVERDUE);
 }
+
+Test(evidence, an_ended_unit_is_open_before_its_report_is_due)
+{
+	static const struct blx__agent_ops ops = {.mono_ns = mono_ns};
+	static struct blx__agent agent = {.ops = &ops};
+	static struct blx__agent_entry entry = {.agent = &agent,
+		.revision = 1,
+		.known = true,
+		.status.active = BLX_UNIT_INACTIVE,
+		.evidence.may_say_ready = true};
+	const struct blx__agent_step waits = {.awaited = BLX__IF_SETTLED};
+
+	blx__agent_evidence_poll(&entry, &waits, false);
+	cr_assert_eq(blx__agent_report_state(&entry, 2 * BLX__NS_PER_S), BLX__REPORT_OPEN);
+}
