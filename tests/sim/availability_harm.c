@@ -456,6 +456,7 @@ static struct sim_restart report_restart(
 	/* A report that is stuck in one group leaves all services of the host unconfirmed. */
 	if (claim->node != NULL && (claim->node->unconfirmed || claim->node->lagging_group != 0)) {
 		sim_restart_at(&since, judge->lagged_ns[host], SIM_EXCUSE_HOST_LAGS_IN_GROUP);
+		sim_restart_at(&since, judge->conditions.held_ns, SIM_EXCUSE_REPLICA_LAGS);
 		sim_restart_merge(&since, sim_shards_since(&judge->conditions, claim->host));
 		for (unsigned i = 0; i < judge->cluster->copies.count; i++) {
 			sim_restart_merge(&since, judge->instances[host][i].unheard);

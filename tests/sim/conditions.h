@@ -85,6 +85,7 @@ struct sim_conditions {
 	uint64_t elections;   /* counts the new terms of all groups */
 	uint64_t elected_ns;  /* when a group last got a new leader or new voters */
 	uint64_t injected_ns; /* when a fault of the simulator or a command last was in effect */
+	uint64_t held_ns; /* when a leader last held all writes until its snapshot was written */
 	uint64_t marked_ns;
 	uint64_t updated_ns;
 };

@@ -2,6 +2,7 @@
 /* See conditions.h. */
 #include "conditions.h"
 
+#include "cluster/group/stats.h"
 #include "cluster/member/impl.h"
 #include "groups.h"
 #include "store/kv/path.h"
@@ -104,6 +105,9 @@ static void note_leader(
 			SIM_EXCUSE_NEW_LEADER);
 		quorum->possible_ns = now_of(conditions);
 		conditions->elected_ns = now_of(conditions);
+	}
+	if (blx__group_disk_stats(led).is_late) {
+		conditions->held_ns = now_of(conditions);
 	}
 	conditions->elections += blx__group_term(led) != quorum->term;
 	quorum->term = blx__group_term(led);
