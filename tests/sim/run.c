@@ -533,7 +533,7 @@ static struct blx__image *run_one(
 		sim_plan_format(plan, text, sizeof text);
 		sim_tell(&run->world, NULL, "seed %llu: %s", (unsigned long long)plan->seed, text);
 	}
-	sim_taps_set(&run->cluster, plan->trailing);
+	sim_taps_set(&run->cluster, plan->disk_bytes == 0 ? plan->trailing : 0);
 	run->cluster.on_end = on_end;
 	run->cluster.data = run;
 	run->cluster.plan = plan;
