@@ -52,13 +52,13 @@ static void view_add(struct blx__txn *txn, uint64_t id)
 	static const char *const views[] = {
 		"{\"pattern\": \"/:leases/*\", \"by\": \"ttl_ms\", \"sum\": [\"ttl_ms\"]}",
 		"{\"pattern\": \"/**\"}", "{\"pattern\": \"/:leases/*\", \"sum\": [\"ttl_ms\"]}"};
-	static const uint8_t keys[][8] = {":views\0a", ":views\0b"};
+	static const uint8_t keys[][9] = {":views\0a", ":views\0b"};
 	unsigned which = (unsigned)(id >> 8 & 7);
 
 	if (which < 3) {
-		add(txn, BLX__TXN_PUT, keys[id >> 16 & 1], sizeof keys[0], views[which], NULL);
+		add(txn, BLX__TXN_PUT, keys[id >> 16 & 1], sizeof keys[0] - 1, views[which], NULL);
 	} else if (which == 3) {
-		add(txn, BLX__TXN_DELETE, keys[id >> 16 & 1], sizeof keys[0], "", NULL);
+		add(txn, BLX__TXN_DELETE, keys[id >> 16 & 1], sizeof keys[0] - 1, "", NULL);
 	}
 }
 

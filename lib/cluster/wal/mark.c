@@ -27,7 +27,7 @@ enum slot_at {
 
 _Static_assert(AT_COMMITS_CRC + 4 <= BLX__WAL_BLOCK, "a slot is one block");
 
-static const char magic[8] = "BLXMARK\n";
+static const char magic[8] = {'B', 'L', 'X', 'M', 'A', 'R', 'K', '\n'};
 
 /* It continues the slot's checksum, so a torn block cannot join indices to another record. */
 static uint32_t commits_crc(const uint8_t *block)

@@ -23,7 +23,7 @@ enum header_at {
 	AT_CRC = BLX__WAL_BLOCK - 4
 };
 
-static const char magic[8] = "BLXWAL\r\n";
+static const char magic[8] = {'B', 'L', 'X', 'W', 'A', 'L', '\r', '\n'};
 
 bool blx__wal_is_zero(const uint8_t *data, size_t len)
 {

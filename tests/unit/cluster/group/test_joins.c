@@ -19,7 +19,7 @@
 
 #define MINUTE_NS (INT64_C(60) * 1000000000)
 
-static const uint8_t cluster_id[BLX__CLUSTER_ID_LEN] = "cluster of joins";
+static const uint8_t cluster_id[] = "cluster of joins";
 
 static struct {
 	struct blx__group group;
@@ -196,7 +196,7 @@ static void begin(void)
 	manual_loop_init(&world.loop, 1, &world.env);
 	world.env.net = &world.net;
 	world.identity.id = 1;
-	memcpy(world.identity.cluster_id, cluster_id, sizeof cluster_id);
+	memcpy(world.identity.cluster_id, cluster_id, BLX__CLUSTER_ID_LEN);
 	(void)strcpy(world.identity.name, "n1");
 	(void)strcpy(world.identity.cluster, "c");
 	entries_init(&world.entries);
@@ -348,7 +348,7 @@ Test(joins, a_token_makes_a_learner, .init = begin, .fini = end)
 	invite("n4", BLX_TOKEN_LEARNER);
 	cr_assert_eq(join_as("n4", "n4", 4, false), 0);
 	cr_assert_eq(joiner.joined.id, 300);
-	cr_assert_arr_eq(joiner.joined.cluster_id, cluster_id, sizeof cluster_id);
+	cr_assert_arr_eq(joiner.joined.cluster_id, cluster_id, BLX__CLUSTER_ID_LEN);
 	cr_assert(joiner.joined.has_secret);
 	member = find("n4");
 	cr_assert_eq(member->role, BLX__LEARNER);

@@ -12,7 +12,7 @@
 
 void drive_init(struct drive *drive)
 {
-	static const uint8_t cluster_id[16] = "a test's cluster";
+	static const uint8_t cluster_id[] = "a test's cluster";
 
 	*drive = (struct drive){.index = 0};
 	if (blx__machine_create(cluster_id, &drive->machine) != 0) {
