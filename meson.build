@@ -3,7 +3,7 @@ project('libblixard', 'c',
   version: '0.5.0',
   license: 'Apache-2.0',
   meson_version: '>= 1.0.0',
-  default_options: ['c_std=gnu11', 'warning_level=2', 'buildtype=debugoptimized', 'b_ndebug=false'])
+  default_options: ['c_std=gnu2x', 'warning_level=2', 'buildtype=debugoptimized', 'b_ndebug=false'])
 
 # Always increase soversion on an ABI break while the version is 0.x.
 soversion = '0'

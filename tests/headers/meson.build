@@ -4,6 +4,7 @@ headers_script = find_program('compile.sh')
 header_compilers = {
   'c99': [cc.cmd_array(), '-std=c99'],
   'c11': [cc.cmd_array(), '-std=c11'],
+  'c23': [cc.cmd_array(), '-std=c2x'],
 }
 if add_languages('cpp', native: false, required: false)
   cxx = meson.get_compiler('cpp')

@@ -33,7 +33,7 @@ mapfile -t includes < <(jq -r --arg build "$3" 'first(.[] | select(.file | endsw
 	| scan(" -I([^/ ][^ ]*)") | $build + "/" + .[0]' "$3/compile_commands.json")
 includes+=(lib tests "$3/lib" "$3/lib/ops")
 find "${folders[@]}" -name '*.c' "${others[@]}" -print0 |
-	xargs -0 -n 1 -P "$(nproc)" "${command[@]}" -S -O0 -o /dev/null -std=gnu11 -D_GNU_SOURCE \
+	xargs -0 -n 1 -P "$(nproc)" "${command[@]}" -S -O0 -o /dev/null -std=gnu2x -D_GNU_SOURCE \
 	-D_FILE_OFFSET_BITS=64 -DBLIXARD_COMMAND='"blixard"' -DBLX__CURL_DIR='"/usr/lib"' \
 	-DBLX__ARCHIVE_DIR='"/usr/lib"' -DBLX__ZLIB_DIR='"/usr/lib"' -DBLX__MICROHTTPD_DIR='"/usr/lib"' \
 	"${includes[@]/#/-I}" -Wall -Wextra \
