@@ -8,7 +8,7 @@ here=$(dirname "$0")
 crates=$here/../../bindings/rust
 out=$(realpath "$2")
 test_library=$4
-rustc=("$1" --edition 2021 -C strip=debuginfo -L "$out/rust.p" -L "$3" "${@:5}")
+rustc=("$1" --edition 2024 -C strip=debuginfo -L "$out/rust.p" -L "$3" "${@:5}")
 features=(--cfg 'feature="member"')
 [ "$test_library" = blixard ] || features+=(--cfg 'feature="sim"')
 

@@ -29,8 +29,7 @@ def run(*words, cwd=None, **env):
 
 
 def need(*programs):
-    """The distribution's programs come first, because the bindings must work with them."""
-    found = [shutil.which(name, path="/usr/bin") or shutil.which(name) for name in programs]
+    found = [shutil.which(name) for name in programs]
     if None in found:
         print(f"SKIPPED: this needs {', '.join(programs)}; run scripts/deps all")
         sys.exit(77)
@@ -214,7 +213,7 @@ def go():
     [go] = need("go")
     os.environ.update(GOCACHE=str(work / "cache"), GOPATH=str(work / "path"), GOFLAGS="-modcacherw -buildvcs=false",
                       GOPROXY="off", CGO_ENABLED="1", PATH=f"{Path(go).parent}:{os.environ['PATH']}")
-    files = {"go.mod": "module app\n\ngo 1.19\n", "main.go": blocks("go")[0]}
+    files = {"go.mod": "module app\n\ngo 1.27\n", "main.go": blocks("go")[0]}
     app = project("git", files)
     run("sh", "-ec", blocks("sh")[0].replace("HOST", "git.invalid").replace("BRANCH", "main"), cwd=app)
     assert "/app/port is 8080" in run(go, "run", ".", cwd=app, GOPRIVATE="git.invalid")

@@ -126,17 +126,17 @@ def struct(item):
 
 
 def layout(item, measured):
-    """Rust 1.63 cannot compute the offset of a field at compile time, so a test checks those."""
+    """The compiler checks the offsets of the fields, and a test their sizes."""
     name = item["name"]
     yield f"const _: () = assert!(std::mem::size_of::<{name}>() == {measured[f'sizeof({name})']});"
     yield f"const _: () = assert!(std::mem::align_of::<{name}>() == {measured[f'_Alignof({name})']});"
-    yield f"#[test]\nfn fields_of_{name}_are_as_in_c() {{\n    let s = {name}::default();"
     for field in item["fields"]:
         offset = measured[f"offsetof({name}, {field['name']})"]
+        yield f"const _: () = assert!(std::mem::offset_of!({name}, {name_of(field)}) == {offset});"
+    yield f"#[test]\nfn fields_of_{name}_are_as_in_c() {{\n    let s = {name}::default();"
+    for field in item["fields"]:
         size = measured[f"sizeof((({name} *)0)->{field['name']})"]
-        own = f"&s.{name_of(field)}"
-        yield f"    assert!({own} as *const _ as usize - &s as *const _ as usize == {offset});"
-        yield f"    assert!(std::mem::size_of_val({own}) == {size});"
+        yield f"    assert!(std::mem::size_of_val(&s.{name_of(field)}) == {size});"
     yield "}"
 
 
@@ -152,7 +152,7 @@ def crate(api):
     for item in api["structs"]:
         yield from struct(item)
         yield from layout(item, measured)
-    yield 'extern "C" {'
+    yield 'unsafe extern "C" {'
     for item in api["functions"]:
         deprecated = "#[deprecated]\n" if item["deprecated"] else ""
         yield f"{doc(item)}{deprecated}pub fn {item['name']}{signature(item)};"

@@ -1,6 +1,6 @@
 module interpreter
 
-go 1.19
+go 1.27
 
 require blixard v0.0.0
 

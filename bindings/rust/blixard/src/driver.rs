@@ -129,16 +129,18 @@ unsafe extern "C" fn on_can_accept(
     why: *mut sys::blx_error,
     id: *mut c_void,
 ) -> c_int {
-    let workload = Workload::copy(&*workload);
-    let cause = match with_driver(id, |entry| entry.driver.can_accept(&workload)) {
-        Some(Acceptance::Yes) => return sys::BLX_OK,
-        Some(Acceptance::Later) => return sys::BLX_EBUSY,
-        Some(Acceptance::No(cause)) => cause.replace(['\0', '\n'], " "),
-        None => "the driver has panicked".into(),
-    };
-    let bytes = cause.bytes().take(sys::BLX_ERROR_MESSAGE_SIZE - 1).chain([0]);
-    (*why).message.iter_mut().zip(bytes).for_each(|(to, byte)| *to = byte as c_char);
-    sys::BLX_EFAILED
+    unsafe {
+        let workload = Workload::copy(&*workload);
+        let cause = match with_driver(id, |entry| entry.driver.can_accept(&workload)) {
+            Some(Acceptance::Yes) => return sys::BLX_OK,
+            Some(Acceptance::Later) => return sys::BLX_EBUSY,
+            Some(Acceptance::No(cause)) => cause.replace(['\0', '\n'], " "),
+            None => "the driver has panicked".into(),
+        };
+        let bytes = cause.bytes().take(sys::BLX_ERROR_MESSAGE_SIZE - 1).chain([0]);
+        (*why).message.iter_mut().zip(bytes).for_each(|(to, byte)| *to = byte as c_char);
+        sys::BLX_EFAILED
+    }
 }
 
 /// Only the drop of the `Run` reports its end: after a panic, another thread may own the run.
@@ -147,38 +149,48 @@ unsafe extern "C" fn on_start(
     _why: *mut sys::blx_error,
     id: *mut c_void,
 ) -> c_int {
-    let (shared, mut has_driver) = (Shared::new(workload), false);
-    sys::blx_workload_set_data(workload, Arc::into_raw(shared.clone()) as *mut c_void);
-    with_driver(id, |entry| {
-        has_driver = true;
-        if !entry.has_clock {
-            shared.freeze_lease();
+    unsafe {
+        let (shared, mut has_driver) = (Shared::new(workload), false);
+        sys::blx_workload_set_data(workload, Arc::into_raw(shared.clone()) as *mut c_void);
+        with_driver(id, |entry| {
+            has_driver = true;
+            if !entry.has_clock {
+                shared.freeze_lease();
+            }
+            entry.driver.start(Run { shared: shared.clone(), client: entry.client.clone() });
+        });
+        if !has_driver {
+            shared.report(sys::BLX_EFAILED, "the member stops");
         }
-        entry.driver.start(Run { shared: shared.clone(), client: entry.client.clone() });
-    });
-    if !has_driver {
-        shared.report(sys::BLX_EFAILED, "the member stops");
+        sys::BLX_OK
     }
-    sys::BLX_OK
 }
 
 unsafe fn tell_stop(workload: *const sys::blx_workload, stop: Stop, id: *mut c_void) {
-    let shared = &*(*workload).data.cast::<Shared>();
-    shared.stop(stop.clone());
-    with_driver(id, |entry| entry.driver.stop(&shared.workload, &stop));
+    unsafe {
+        let shared = &*(*workload).data.cast::<Shared>();
+        shared.stop(stop.clone());
+        with_driver(id, |entry| entry.driver.stop(&shared.workload, &stop));
+    }
 }
 
 unsafe extern "C" fn on_stop(workload: *const sys::blx_workload, id: *mut c_void) {
-    let stop = Stop::copy(&*workload);
-    if stop.reason != Reason::LeaseLoss {
-        tell_stop(workload, stop, id); // otherwise on_lease_lost() has done that
+    unsafe {
+        let stop = Stop::copy(&*workload);
+        if stop.reason != Reason::LeaseLoss {
+            tell_stop(workload, stop, id); // otherwise on_lease_lost() has done that
+        }
     }
 }
 
 unsafe extern "C" fn on_lease_lost(workload: *const sys::blx_workload, id: *mut c_void) {
-    tell_stop(workload, Stop::LEASE_LOSS, id);
+    unsafe {
+        tell_stop(workload, Stop::LEASE_LOSS, id);
+    }
 }
 
 unsafe extern "C" fn on_finish(workload: *const sys::blx_workload, _id: *mut c_void) {
-    Arc::from_raw((*workload).data as *const Shared).finish();
+    unsafe {
+        Arc::from_raw((*workload).data as *const Shared).finish();
+    }
 }

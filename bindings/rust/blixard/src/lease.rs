@@ -91,14 +91,16 @@ impl Client {
         options: &LeaseOptions,
         function: impl FnOnce(&sys::blx_lease_opts, *mut *mut T, *mut sys::blx_error) -> c_int,
     ) -> Result<Owned<T>> {
-        let holder = Text::optional(options.holder).map_err(Error::not_applied)?;
-        let opts = sys::blx_lease_opts {
-            ttl_ms: raw::ms_or_default(options.ttl),
-            timeout_ms: self.timeout_ms,
-            holder: holder.ptr(),
-            ..Default::default()
-        };
-        Owned::make(|ret, error| function(&opts, ret, error))
+        unsafe {
+            let holder = Text::optional(options.holder).map_err(Error::not_applied)?;
+            let opts = sys::blx_lease_opts {
+                ttl_ms: raw::ms_or_default(options.ttl),
+                timeout_ms: self.timeout_ms,
+                holder: holder.ptr(),
+                ..Default::default()
+            };
+            Owned::make(|ret, error| function(&opts, ret, error))
+        }
     }
 
     /// Grants a lease, and renews it in the background.

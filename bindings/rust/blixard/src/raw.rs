@@ -24,9 +24,11 @@ impl<T: sys::Handle> Owned<T> {
     pub unsafe fn make(
         function: impl FnOnce(*mut *mut T, *mut sys::blx_error) -> c_int,
     ) -> Result<Self> {
-        let mut handle = ptr::null_mut();
-        call(|error| function(&mut handle, error))?;
-        Ok(Self::take(handle))
+        unsafe {
+            let mut handle = ptr::null_mut();
+            call(|error| function(&mut handle, error))?;
+            Ok(Self::take(handle))
+        }
     }
 
     /// # Safety
@@ -74,14 +76,16 @@ impl Text {
 /// # Safety
 /// `text` must be NULL, or end with a NUL.
 pub unsafe fn text(text: *const c_char) -> String {
-    let mut rest = if text.is_null() { &[] } else { CStr::from_ptr(text).to_bytes() };
-    let mut copy = String::new();
-    while let Err(error) = std::str::from_utf8(rest) {
-        let (valid, invalid) = rest.split_at(error.valid_up_to());
-        copy += &format!("{}%{:02X}", String::from_utf8_lossy(valid), invalid[0]);
-        rest = &invalid[1..];
+    unsafe {
+        let mut rest = if text.is_null() { &[] } else { CStr::from_ptr(text).to_bytes() };
+        let mut copy = String::new();
+        while let Err(error) = std::str::from_utf8(rest) {
+            let (valid, invalid) = rest.split_at(error.valid_up_to());
+            copy += &format!("{}%{:02X}", String::from_utf8_lossy(valid), invalid[0]);
+            rest = &invalid[1..];
+        }
+        copy + &String::from_utf8_lossy(rest)
     }
-    copy + &String::from_utf8_lossy(rest)
 }
 
 /// Calls a function that returns a text, and copies and frees that.
@@ -91,20 +95,24 @@ pub unsafe fn text(text: *const c_char) -> String {
 pub unsafe fn owned_text(
     function: impl FnOnce(*mut *mut c_char, *mut sys::blx_error) -> c_int,
 ) -> Result<String> {
-    let mut owned = ptr::null_mut();
-    call(|error| function(&mut owned, error))?;
-    let copy = text(owned);
-    sys::blx_free(owned.cast());
-    Ok(copy)
+    unsafe {
+        let mut owned = ptr::null_mut();
+        call(|error| function(&mut owned, error))?;
+        let copy = text(owned);
+        sys::blx_free(owned.cast());
+        Ok(copy)
+    }
 }
 
 /// # Safety
 /// `data` must be NULL, or have `len` bytes during `'a`.
 pub unsafe fn bytes<'a>(data: *const c_void, len: usize) -> &'a [u8] {
-    if data.is_null() {
-        return &[];
+    unsafe {
+        if data.is_null() {
+            return &[];
+        }
+        std::slice::from_raw_parts(data.cast(), len)
     }
-    std::slice::from_raw_parts(data.cast(), len)
 }
 
 /// Rounds up. `Duration::MAX` is `BLX_FOREVER`.

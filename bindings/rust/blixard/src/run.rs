@@ -73,22 +73,24 @@ pub struct Stop {
 }
 
 unsafe fn optional_text(text: *const c_char) -> Option<String> {
-    (!text.is_null()).then(|| raw::text(text))
+    unsafe { (!text.is_null()).then(|| raw::text(text)) }
 }
 
 impl Workload {
     /// # Safety
     /// `c` must be the argument of a driver's callback that runs now.
     pub(crate) unsafe fn copy(c: &sys::blx_workload) -> Workload {
-        let args = (0..).map_while(|i| optional_text(*c.args.add(i)));
-        Workload {
-            name: raw::text(c.name),
-            args: if c.args.is_null() { Vec::new() } else { args.collect() },
-            token: c.token,
-            stop_timeout: Duration::from_millis(c.stop_timeout_ms.into()),
-            node: raw::text(c.node),
-            from: optional_text(c.from),
-            reason: Reason::of(c.start_reason),
+        unsafe {
+            let args = (0..).map_while(|i| optional_text(*c.args.add(i)));
+            Workload {
+                name: raw::text(c.name),
+                args: if c.args.is_null() { Vec::new() } else { args.collect() },
+                token: c.token,
+                stop_timeout: Duration::from_millis(c.stop_timeout_ms.into()),
+                node: raw::text(c.node),
+                from: optional_text(c.from),
+                reason: Reason::of(c.start_reason),
+            }
         }
     }
 }
@@ -99,7 +101,7 @@ impl Stop {
     /// # Safety
     /// `c` must be the argument of the callback `stop` that runs now.
     pub(crate) unsafe fn copy(c: &sys::blx_workload) -> Stop {
-        Stop { reason: Reason::of(c.stop_reason), to: optional_text(c.to) }
+        unsafe { Stop { reason: Reason::of(c.stop_reason), to: optional_text(c.to) } }
     }
 }
 
@@ -141,8 +143,10 @@ impl Shared {
     /// `pointer` must be the argument of the callback `start` that runs now. The run's callback
     /// `finish` must call [`Shared::finish`].
     pub(crate) unsafe fn new(pointer: *const sys::blx_workload) -> Arc<Shared> {
-        let state = Mutex::new(State { pointer, stop: None, frozen_ms: None });
-        Arc::new(Shared { workload: Workload::copy(&*pointer), state, changed: Condvar::new() })
+        unsafe {
+            let state = Mutex::new(State { pointer, stop: None, frozen_ms: None });
+            Arc::new(Shared { workload: Workload::copy(&*pointer), state, changed: Condvar::new() })
+        }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {

@@ -52,9 +52,11 @@ impl TestCluster {
     pub const ALL: u32 = sys::BLX_TESTCLUSTER_ALL;
 
     unsafe fn create(members: u32, flags: u32, seed: u64) -> Result<TestCluster> {
-        let opts = sys::blx_testcluster_opts { members, flags, seed, ..Default::default() };
-        let cluster = Owned::make(|ret, e| sys::blx_testcluster_create(&opts, ret, e))?;
-        Ok(TestCluster(Arc::new(cluster), Mutex::default()))
+        unsafe {
+            let opts = sys::blx_testcluster_opts { members, flags, seed, ..Default::default() };
+            let cluster = Owned::make(|ret, e| sys::blx_testcluster_create(&opts, ret, e))?;
+            Ok(TestCluster(Arc::new(cluster), Mutex::default()))
+        }
     }
 
     /// Creates a cluster that has a leader and runs in real time.
@@ -69,7 +71,7 @@ impl TestCluster {
     /// Only this thread may use and drop the cluster and what comes from it. Until all of that is
     /// dropped, this thread must use no other cluster, client or member.
     pub unsafe fn in_virtual_time(members: u32, seed: u64) -> Result<TestCluster> {
-        TestCluster::create(members, sys::BLX_TESTCLUSTER_VIRTUAL_TIME, seed)
+        unsafe { TestCluster::create(members, sys::BLX_TESTCLUSTER_VIRTUAL_TIME, seed) }
     }
 
     /// Opens a client of a member, or of [`TestCluster::ALL`].

@@ -75,7 +75,7 @@ fn forwarder() -> (impl Driver, Receiver<Run>) {
 }
 
 /// A driver whose runs append the name of their node to a value when they stop.
-fn traveler(log: &Sender<(Workload, Stop)>) -> impl Driver {
+fn traveler(log: &Sender<(Workload, Stop)>) -> impl Driver + use<> {
     let log = Mutex::new(log.clone());
     move |run: Run| {
         let log = log.lock().unwrap().clone();
