@@ -13,6 +13,8 @@ from ._requests import WRITE, Request
 from .errors import checked
 from .ffi import lib
 
+_MFD_CLOEXEC = 1
+
 
 @dataclass(frozen=True)
 class ExecResult:
@@ -35,7 +37,11 @@ def upload(name: str, path: File, node: str | None, timeout: Duration | None) ->
 
 
 def _memory_file() -> BinaryIO:
-    return open(os.memfd_create("blixard-exec"), "r+b")
+    # A Python that was built for an old C library, so that it runs anywhere, lacks os.memfd_create().
+    fd = ctypes.CDLL(None, use_errno=True).memfd_create(b"blixard-exec", _MFD_CLOEXEC)
+    if fd < 0:
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+    return open(fd, "r+b")
 
 
 def execute(name: str, command: Sequence[str], given: Data, timeout: Duration | None) -> Request[ExecResult]:

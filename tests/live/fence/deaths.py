@@ -5,11 +5,20 @@
 usage: deaths.py PID...   prints "watching" first
 """
 import contextlib
+import ctypes
 import os
 import resource
 import select
 import sys
 import time
+
+
+def pidfd_open(pid):
+    """Not every build of Python has os.pidfd_open()."""
+    fd = ctypes.CDLL(None, use_errno=True).pidfd_open(pid, 0)
+    if fd < 0:
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+    return fd
 
 
 def main():
@@ -21,7 +30,7 @@ def main():
     pids = sys.argv[1:]
     deaths = []
     for pid in pids:
-        poll.register(os.pidfd_open(int(pid)), select.EPOLLIN)
+        poll.register(pidfd_open(int(pid)), select.EPOLLIN)
     print("watching", flush=True)
     while len(deaths) < len(pids):
         for fd, _ in poll.poll():
