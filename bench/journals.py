@@ -51,6 +51,6 @@ class Journals:
 
     def overlaps(self) -> Iterator[str]:
         runs = sorted(self.runs)
-        for first, second in zip(runs, runs[1:]):
+        for first, second in zip(runs, runs[1:], strict=False):
             if first.unit == second.unit and second.start < first.end:
                 yield f"{first.unit} started on {second.host} while it could run on {first.host}"

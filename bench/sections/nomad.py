@@ -104,5 +104,5 @@ def run(bench: Bench) -> None:
     for kind in (BlixardSite, NomadSite) if bench.round % 2 else (NomadSite, BlixardSite):
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             pool.submit(figures[kind].extend, costs(bench, kind, sizes)).result()
-    for (what, unit, own), (_, _, peer) in zip(figures[BlixardSite], figures[NomadSite]):
+    for (what, unit, own), (_, _, peer) in zip(figures[BlixardSite], figures[NomadSite], strict=False):
         bench.add(what, unit, own, ("Nomad", peer))

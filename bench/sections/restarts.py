@@ -38,7 +38,7 @@ def run(bench: Bench) -> None:
                 hosts.ask("for i in 1 2 3; do journal $i 20; done")
         idle_after, total_after = cpu_ticks()
         samples = witness.samples[first:]
-        changes = list(zip(samples, samples[1:]))
+        changes = list(zip(samples, samples[1:], strict=False))
         for what, unit, value in (
                 ("duration", "min", (time.monotonic() - began) / 60),
                 ("needless stops or restarts of the service", "times",

@@ -162,7 +162,7 @@ def check_bounds():
     failed = check_ls()
     for kind, (make, *bounds) in KINDS.items():
         costs = count_costs(make, COUNT, empty[1] + bounds[1] * COUNT)
-        for what, most, low, high in zip(('instructions', 'bytes of heap'), bounds, empty, costs):
+        for what, most, low, high in zip(('instructions', 'bytes of heap'), bounds, empty, costs, strict=False):
             cost = (high - low) / COUNT
             failed |= not most / 10 <= cost <= most
             print(f'{cost:.0f} {what} for each {kind}; at most {most}')
@@ -277,7 +277,7 @@ def check_page(program):
             if count == COUNT:
                 check_problems(site, program)
     failed = False
-    for route, low, high in zip(ROUTES, *heaps):
+    for route, low, high in zip(ROUTES, *heaps, strict=False):
         cost = (high - low) / (counts[1] - counts[0])
         most = LOOSER.get(route, ROUTE_BYTES)
         failed |= cost > most
@@ -295,7 +295,8 @@ def print_times(count):
     for kind, (make, *_) in KINDS.items():
         with site_with(make, count) as site:
             for verb in 'status', 'doctor':
-                seconds, mb, member = map(statistics.median, zip(*(time_once(site, verb) for _ in range(5))))
+                runs = [time_once(site, verb) for _ in range(5)]
+                seconds, mb, member = map(statistics.median, zip(*runs, strict=True))
                 print(f'{count} x {kind}: {verb} {seconds:.3f} s and {mb:.1f} MB; the member {member:.3f} s')
 
 
