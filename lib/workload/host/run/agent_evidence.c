@@ -15,11 +15,6 @@ static bool says_ready(const struct blx__service *service)
 	return blx__service_facts_of(service).cause == BLX__BECAUSE_READY;
 }
 
-static bool is_not_up(const struct blx__agent_entry *entry)
-{
-	return blx__agent_is_answered(entry) && !blx__unit_is_up(&entry->status);
-}
-
 static void owe(struct blx__agent_entry *entry)
 {
 	const struct blx__agent *agent = entry->agent;
@@ -74,7 +69,8 @@ void blx__agent_evidence_poll(
 {
 	if (!is_due && entry->report == 0) {
 		entry->evidence.owed_ns = 0;
-	} else if (withdraws_readiness(step) || is_not_up(entry)) {
+	} else if (withdraws_readiness(step) ||
+		   (blx__agent_is_answered(entry) && !blx__unit_is_up(&entry->status))) {
 		owe(entry); /* also behind another report, or in the pause after a failed one */
 	}
 }
@@ -89,13 +85,12 @@ enum blx__report_state blx__agent_report_state(
 		return now_ns >= entry->evidence.owed_ns + OVERDUE_NS ? BLX__REPORT_OVERDUE
 								      : BLX__REPORT_OPEN;
 	}
-	if (is_not_up(entry)) {
-		return BLX__REPORT_OPEN; /* also before the report is due */
+	if (blx__agent_is_answered(entry)) {
+		/* The report of an end may not be due yet. A job is "activating" while it runs. */
+		return blx__unit_is_inactive(&entry->status) ? BLX__REPORT_OPEN : BLX__REPORT_HOLDS;
 	}
-	return entry->watching && !blx__agent_is_answered(entry) &&
-			       now_ns < entry->silent_ns + BLIND_NS
-		       ? BLX__REPORT_OPEN
-		       : BLX__REPORT_HOLDS;
+	return entry->watching && now_ns < entry->silent_ns + BLIND_NS ? BLX__REPORT_OPEN
+								       : BLX__REPORT_HOLDS;
 }
 
 bool blx__agent_is_watching(const struct blx__agent *agent, uint64_t now_ns)

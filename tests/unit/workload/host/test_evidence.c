@@ -41,4 +41,7 @@ Test(evidence, an_ended_unit_is_open_before_its_report_is_due)
 
 	blx__agent_evidence_poll(&entry, &waits, false);
 	cr_assert_eq(blx__agent_report_state(&entry, 2 * BLX__NS_PER_S), BLX__REPORT_OPEN);
+	entry.status.active = BLX_UNIT_ACTIVATING;
+	cr_assert_eq(blx__agent_report_state(&entry, 2 * BLX__NS_PER_S), BLX__REPORT_HOLDS,
+		"a job that runs is as its record says");
 }
