@@ -71,12 +71,14 @@ static void report_send(struct blx__group *system, uint64_t id)
 static void report_publish(struct blx__group *system)
 {
 	struct blx__disk_monitor *monitor = &system->monitor;
+	uint64_t now_ns = blx__group_now_ns(system);
 
-	if (!monitor->is_unsent &&
-		!blx__speed_report_differs(&monitor->sent, &monitor->own.report)) {
+	if (!monitor->is_unsent && !blx__speed_report_is_due(&monitor->sent, &monitor->own.report,
+					   now_ns - monitor->sent_ns, system->members.count)) {
 		return;
 	}
 	monitor->sent = monitor->own.report;
+	monitor->sent_ns = now_ns;
 	monitor->is_unsent = false;
 	for (unsigned i = 0; i < system->members.count; i++) {
 		report_send(system, system->members.list[i].id);

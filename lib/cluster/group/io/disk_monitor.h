@@ -23,7 +23,8 @@ struct blx__group;
 struct blx__disk_monitor {
 	struct blx__speed own;
 	struct blx__speed_report sent; /* what the connected members have */
-	bool is_unsent;                /* one of them may lack even that */
+	uint64_t sent_ns;
+	bool is_unsent; /* one of them may lack even that */
 	struct blx__speed_table others;
 	struct blx__guard_shared guards;
 	uint64_t sampled_ns;

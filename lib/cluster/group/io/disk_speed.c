@@ -16,6 +16,10 @@
 /* A majority with shorter syncs outpaces every disk that can be slow, so they count as zero. */
 #define NOTABLE_MS (BLX__SLOW_SYNC_MS / SLOW_TIMES)
 
+/* The syncs of a busy disk vary from tick to tick, and each report goes to every member. So the
+ * report of a shorter sync waits this long for each member. Bad news never waits. */
+#define FALL_PAUSE_NS (100 * BLX__NS_PER_MS)
+
 enum { FLAG_SLOW = 1, FLAG_HUNG = 2, FLAG_BACKLOGGED = 4 };
 
 static uint8_t flags_of(const struct blx__speed_report *report)
@@ -54,6 +58,15 @@ bool blx__speed_report_differs(
 	uint64_t b = current->sync_ms;
 
 	return flags_of(known) != flags_of(current) || 2 * a > 3 * b || 2 * b > 3 * a;
+}
+
+bool blx__speed_report_is_due(const struct blx__speed_report *known,
+	const struct blx__speed_report *current, uint64_t age_ns, unsigned members)
+{
+	bool only_falls = flags_of(known) == flags_of(current) && current->sync_ms < known->sync_ms;
+
+	return blx__speed_report_differs(known, current) &&
+	       (!only_falls || age_ns >= members * FALL_PAUSE_NS);
 }
 
 /* ---- the reports of the other members ------------------------------------------------ */

@@ -45,6 +45,10 @@ bool blx__speed_report_decode(struct blx__reader *reader, struct blx__speed_repo
 bool blx__speed_report_differs(
 	const struct blx__speed_report *known, const struct blx__speed_report *current);
 
+/* Returns whether they need it now, if `known` was sent age_ns ago to a cluster of that size. */
+bool blx__speed_report_is_due(const struct blx__speed_report *known,
+	const struct blx__speed_report *current, uint64_t age_ns, unsigned members);
+
 /* ---- the reports of the other members ---- */
 
 /* Zeroed: all disks are fast. It has no report that is all zero, so it is usually empty. */

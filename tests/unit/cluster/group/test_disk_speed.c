@@ -138,6 +138,21 @@ Test(disk_speed, small_changes_of_the_time_need_no_report)
 		&known, &(struct blx__speed_report){.sync_ms = 200, .is_hung = true}));
 }
 
+Test(disk_speed, only_the_report_of_a_shorter_sync_waits)
+{
+	const struct blx__speed_report known = {.sync_ms = 200};
+	const struct blx__speed_report shorter = {.sync_ms = 50};
+	const struct blx__speed_report longer = {.sync_ms = 400};
+	const struct blx__speed_report backlogged = {.sync_ms = 50, .is_backlogged = true};
+
+	cr_assert(blx__speed_report_is_due(&known, &longer, 0, 50));
+	cr_assert(blx__speed_report_is_due(&known, &backlogged, 0, 50));
+	cr_assert_not(blx__speed_report_is_due(&known, &shorter, 4 * BLX__NS_PER_S, 50));
+	cr_assert(blx__speed_report_is_due(&known, &shorter, 5 * BLX__NS_PER_S, 50));
+	cr_assert(blx__speed_report_is_due(&known, &shorter, BLX__NS_PER_S / 2, 3));
+	cr_assert_not(blx__speed_report_is_due(&known, &known, 9 * BLX__NS_PER_S, 3));
+}
+
 Test(disk_speed, the_table_keeps_only_disks_that_are_not_fast)
 {
 	static struct blx__speed_table table;
