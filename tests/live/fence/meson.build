@@ -2,7 +2,7 @@
 # The guard against a systemd that is slow or does not answer.
 test('live-fence-units', find_program('units.sh'), env: live_env, depends: [blixard_exe, beat],
   suite: 'live', is_parallel: true, timeout: 240)
-foreach name : ['gate', 'parts', 'words', 'unfenceable']
+foreach name : ['gate', 'parts', 'words', 'unfenceable', 'thaw']
   test('live-fence-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
     suite: 'live', is_parallel: true, timeout: 300)
 endforeach

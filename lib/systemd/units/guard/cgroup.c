@@ -8,6 +8,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -283,6 +284,15 @@ void blx__cgroup_kill(int fd)
 void blx__cgroup_freeze(int fd, bool is_frozen)
 {
 	(void)write_flag(fd, "cgroup.freeze", is_frozen);
+}
+
+/* Not cgroup.events, because the kernel delays its notifications by up to 10 ms. */
+void blx__cgroup_watch_arrivals(int fd, int inotify_fd)
+{
+	char path[64];
+
+	(void)snprintf(path, sizeof path, "/proc/self/fd/%d/cgroup.procs", fd);
+	(void)inotify_add_watch(inotify_fd, path, IN_MODIFY);
 }
 
 bool blx__cgroup_is_frozen(int fd)

@@ -35,6 +35,9 @@ void blx__cgroup_kill(int fd);
 void blx__cgroup_freeze(int fd, bool is_frozen);
 bool blx__cgroup_is_frozen(int fd);
 
+/* Makes inotify_fd readable whenever a process is moved into the group. Is idempotent. */
+void blx__cgroup_watch_arrivals(int fd, int inotify_fd);
+
 /* Calls visit for each directory in fd, on any file system. Returns false if the listing or one
  * visit has failed. */
 bool blx__each_subdir(int fd, bool (*visit)(void *data, int fd, const char *name), void *data);

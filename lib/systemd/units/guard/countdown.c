@@ -10,10 +10,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -171,6 +173,25 @@ static void notes_scan(struct scan *scan)
 	}
 }
 
+/* Lets nothing run in the group. Without inotify, the next regular scan finds a new process.
+ *
+ * A write to a control group waits for the kernel's one lock, which each move of a process holds
+ * for milliseconds. A process that has just arrived would run meanwhile. So the signal goes first,
+ * and the scan of a closed group writes nothing. */
+static void group_close(struct blx__countdown *countdown, int fd)
+{
+	if (countdown->arrivals_fd < 0) {
+		countdown->arrivals_fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+	}
+	blx__cgroup_watch_arrivals(fd, countdown->arrivals_fd);
+	if (blx__cgroup_is_populated(fd)) {
+		blx__cgroup_signal(fd, SIGKILL);
+	}
+	if (!blx__cgroup_is_frozen(fd)) {
+		blx__cgroup_freeze(fd, true);
+	}
+}
+
 static void unit_advance(struct scan *scan, const char *unit, int fd, uint64_t stop_ns)
 {
 	struct blx__countdown *countdown = scan->countdown;
@@ -180,7 +201,7 @@ static void unit_advance(struct scan *scan, const char *unit, int fd, uint64_t s
 
 	countdown->present++;
 	if (now_ns >= kill_ns) {
-		blx__cgroup_freeze(fd, true);
+		group_close(countdown, fd);
 	} else {
 		countdown->next_ns =
 			earlier(countdown->next_ns, now_ns < term_ns ? term_ns : kill_ns);
@@ -276,16 +297,38 @@ static void unit_thaw(void *data, const char *unit, int slice_fd, const char *na
 	}
 }
 
-void blx__countdown_finish(const struct blx__countdown *countdown)
+void blx__countdown_finish(struct blx__countdown *countdown)
 {
-	(void)blx__cgroup_each_service(
-		countdown->scope->cgroup_dir, unit_thaw, (void *)(uintptr_t)countdown);
+	(void)blx__cgroup_each_service(countdown->scope->cgroup_dir, unit_thaw, countdown);
+	if (countdown->arrivals_fd >= 0) {
+		(void)close(countdown->arrivals_fd);
+		countdown->arrivals_fd = -1;
+	}
+}
+
+static struct timespec timespec_of(uint64_t ns)
+{
+	return (struct timespec){
+		.tv_sec = (time_t)(ns / BLX__NS_PER_S), .tv_nsec = (long)(ns % BLX__NS_PER_S)};
+}
+
+void blx__countdown_wait(const struct blx__countdown *countdown)
+{
+	struct pollfd arrivals = {.fd = countdown->arrivals_fd, .events = POLLIN};
+	uint64_t now_ns = blx__hold_boot_ns();
+	struct timespec left = timespec_of(later(countdown->next_ns, now_ns) - now_ns);
+	char events[4096];
+
+	if (arrivals.fd < 0 || ppoll(&arrivals, 1, &left, NULL) < 0) {
+		blx__countdown_sleep(countdown->next_ns);
+	} else if (arrivals.revents != 0) {
+		(void)!read(arrivals.fd, events, sizeof events);
+	}
 }
 
 void blx__countdown_sleep(uint64_t until_ns)
 {
-	struct timespec until = {.tv_sec = (time_t)(until_ns / BLX__NS_PER_S),
-		.tv_nsec = (long)(until_ns % BLX__NS_PER_S)};
+	struct timespec until = timespec_of(until_ns);
 
 	(void)clock_nanosleep(CLOCK_BOOTTIME, TIMER_ABSTIME, &until, NULL);
 }

@@ -17,7 +17,9 @@
  *	7T/4	the log says why the host will be reset
  *	2T	the host is reset, unless the note is gone
  *
- * The group stays frozen, so a command that a delayed manager still spawns there never runs.
+ * A delayed manager may still spawn a command in the group. The group stays frozen, but systemd 252
+ * thaws it with each job of the unit. So each process that arrives there also causes a scan at
+ *once.
  */
 #ifndef BLX_SYS_GUARD_COUNTDOWN_H
 #define BLX_SYS_GUARD_COUNTDOWN_H
@@ -49,6 +51,7 @@ struct blx__countdown {
 	uint64_t noticed_ns;                  /* when the manager noticed that; 0: not yet */
 	uint64_t watchdog_ns;                 /* timeout of the hardware watchdog; 0: none */
 	const struct blx__reset *reset;       /* borrowed; needed if the scope has notes */
+	int arrivals_fd; /* inotify, for the groups that are past their deadline; -1: none */
 	/* The rest is the result of the last scan. */
 	uint64_t scanned_ns; /* when it began */
 	uint64_t next_ns;    /* when the next one is due */
@@ -66,8 +69,11 @@ void blx__countdown_scan(struct blx__countdown *countdown, uint64_t now_ns);
 /* Returns whether to give up on the control groups that are left. */
 bool blx__countdown_is_stale(const struct blx__countdown *countdown);
 
+/* Returns when the next scan is due, or when a process arrives in a group past its deadline. */
+void blx__countdown_wait(const struct blx__countdown *countdown);
+
 /* Thaws the control groups, so that the units can start again. */
-void blx__countdown_finish(const struct blx__countdown *countdown);
+void blx__countdown_finish(struct blx__countdown *countdown);
 
 void blx__countdown_sleep(uint64_t until_ns);
 

@@ -209,7 +209,7 @@ static void *count_down(void *data)
 			blx__countdown_finish(countdown);
 			return NULL;
 		}
-		blx__countdown_sleep(countdown->next_ns);
+		blx__countdown_wait(countdown);
 	}
 }
 
@@ -231,7 +231,8 @@ static int kill_in_scope(const char *run_dir, const struct blx__guard_scope *sco
 	struct counter counter = {.countdown = {.scope = scope,
 					  .from_ns = from_ns,
 					  .noticed_ns = blx__hold_boot_ns(),
-					  .reset = &reset}};
+					  .reset = &reset,
+					  .arrivals_fd = -1}};
 	pthread_t thread;
 	bool has_thread;
 	pid_t sweep;

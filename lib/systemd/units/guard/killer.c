@@ -94,7 +94,8 @@ static bool count_down(const struct process *process, uint64_t from_ns)
 	struct blx__countdown countdown = {.scope = &process->killer->scope,
 		.from_ns = from_ns,
 		.watchdog_ns = watchdog->timeout_ns,
-		.reset = &process->killer->reset};
+		.reset = &process->killer->reset,
+		.arrivals_fd = -1};
 	uint64_t grace_ns = blx__hold_boot_ns() + GUARD_GRACE_NS;
 
 	for (;;) {
@@ -115,7 +116,7 @@ static bool count_down(const struct process *process, uint64_t from_ns)
 		if (now > grace_ns && !guard_has_ended(process) && getppid() == process->guard) {
 			(void)kill(process->guard, SIGKILL);
 		}
-		blx__countdown_sleep(countdown.next_ns);
+		blx__countdown_wait(&countdown);
 	}
 }
 

@@ -9,6 +9,7 @@
 #include "systemd/units/guard/cgroup.h"
 #include "systemd/units/guard/countdown.h"
 #include "systemd/units/guard/list.h"
+#include "systemd/units/hold.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -35,7 +36,7 @@ static void begin(void)
 	(void)snprintf(scope.cgroup_dir, sizeof scope.cgroup_dir, "%s/cgroup", dir);
 	cr_assert(blx__fence_list_dir(dir, "", scope.list_dir, sizeof scope.list_dir));
 	cr_assert_eq(blx__fence_list_set(scope.list_dir, "web.service", STOP_MS, NULL), 0);
-	countdown = (struct blx__countdown){.scope = &scope, .from_ns = FROM};
+	countdown = (struct blx__countdown){.scope = &scope, .from_ns = FROM, .arrivals_fd = -1};
 }
 
 static void end(void)
@@ -136,6 +137,29 @@ Test(countdown, a_unit_is_frozen_and_killed_after_twice_its_timeout, .init = beg
 	cr_assert(is_set(WEB, "cgroup.kill") && is_set(WEB, "cgroup.freeze"));
 	blx__countdown_finish(&countdown);
 	cr_assert_not(is_set(WEB, "cgroup.freeze"));
+}
+
+Test(countdown, a_process_that_arrives_after_the_deadline_ends_the_wait, .init = begin, .fini = end)
+{
+	char path[512];
+	int fd;
+
+	group_make(WEB);
+	put(WEB, "cgroup.procs", "");
+	blx__countdown_scan(&countdown, FROM + 8 * S);
+	(void)snprintf(path, sizeof path, "%s/cgroup/" WEB "/cgroup.procs", dir);
+	fd = open(path, O_WRONLY | O_CLOEXEC);
+	cr_assert_eq(write(fd, "0\n", 2), 2);
+	(void)close(fd);
+	countdown.next_ns = blx__hold_boot_ns() + 30 * S;
+	blx__countdown_wait(&countdown);
+	cr_assert_lt(blx__hold_boot_ns(), countdown.next_ns);
+
+	blx__countdown_scan(&countdown, FROM + 9 * S);
+	countdown.next_ns = blx__hold_boot_ns() + S / 100;
+	blx__countdown_wait(&countdown);
+	cr_assert_geq(blx__hold_boot_ns(), countdown.next_ns, "a scan must not cause the next one");
+	blx__countdown_finish(&countdown);
 }
 
 Test(countdown, an_empty_group_is_frozen_and_awaited_for_a_while, .init = begin, .fini = end)

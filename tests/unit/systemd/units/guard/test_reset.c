@@ -43,7 +43,8 @@ static void begin(void)
 	cr_assert(blx__fence_list_dir(dir, "", scope.list_dir, sizeof scope.list_dir));
 	cr_assert_eq(blx__note_open(blx__note_dir(&note, dir, "db.service"), &empty, NULL), 0);
 	cr_assert_eq(blx__fence_list_set(note.path, BLX__NOTE_RESET, STOP_MS, NULL), 0);
-	countdown = (struct blx__countdown){.scope = &scope, .from_ns = FROM, .reset = &fake};
+	countdown = (struct blx__countdown){
+		.scope = &scope, .from_ns = FROM, .reset = &fake, .arrivals_fd = -1};
 }
 
 static void end(void)
