@@ -134,6 +134,14 @@ static enum verdict join(struct placing *placing)
 	return NO_PLACE;
 }
 
+/* True if the step gives the colocation a node, and leaves this member with its lost host. The
+ * member would run there if that host returned, so it must lose the host in a step before. */
+static bool is_left_behind(const struct placing *placing, const struct blx__colocated *member)
+{
+	return placing->home == NULL && !member->is_changed && blx__colocated_is_wanted(member) &&
+	       member->entry->owner[0] != '\0';
+}
+
 static void evict(struct placing *placing)
 {
 	char text[BLX__DETAIL_MAX];
@@ -141,11 +149,13 @@ static void evict(struct placing *placing)
 	(void)snprintf(
 		text, sizeof text, "moving to another node with %s", placing->self->entry->name);
 	BLX__COLOCATION_FOREACH (member, &placing->all) {
-		if (strcmp(member->entry->owner, placing->home) == 0) {
+		member->is_changed = placing->home != NULL
+					     ? strcmp(member->entry->owner, placing->home) == 0
+					     : is_left_behind(placing, member);
+		if (member->is_changed) {
 			blx__service_revoke(member->hand.service);
 			blx__explanations_clear(member->hand.service);
 			(void)blx__service_explain(member->hand.service, BLX_REASON_NONE, text);
-			member->is_changed = true;
 		}
 	}
 }
@@ -200,8 +210,7 @@ static bool is_released(const struct blx__scene_service *entry)
 	return entry->owner[0] == '\0' && blx__scene_is_down(entry);
 }
 
-/* A member that stayed with its lost host would run there, if that host returned after this step.
- */
+/* Lets the members of a lost host go along with one that was stopped. */
 static void choose_from(struct placing *placing)
 {
 	BLX__COLOCATION_FOREACH (member, &placing->all) {
@@ -287,6 +296,9 @@ static enum verdict decide(struct placing *placing)
 	}
 	placing->home = blx__colocation_home(&placing->all);
 	verdict = choose_verdict(placing);
+	BLX__COLOCATION_FOREACH (member, &placing->all) {
+		verdict = verdict == GIVE && is_left_behind(placing, member) ? EVICT : verdict;
+	}
 	return migration == BLX__COLOCATION_ASKS && verdict == NO_PLACE ? WAIT : verdict;
 }
 
