@@ -167,6 +167,7 @@ struct sim_availability {
 	uint64_t following_ns[SIM_HOSTS_MAX]; /* since when it follows all groups */
 	int64_t copies_wanted;                /* -1: one on each node */
 	int64_t copies_present;               /* that are wanted, and not withdrawn */
+	int64_t copies_failures_max;          /* of the template; a copy's record lacks it */
 	uint64_t surplus_ns;                  /* when these last were too many */
 	struct sim_restart rolling; /* until when the deployment had a reason to withdraw copies */
 	uint64_t counters[SIM_AVAILABILITY_COUNTERS];

@@ -274,9 +274,12 @@ static enum sim_excuse excuse_by_state(const struct sim_availability *judge,
 	const struct sim_member *host, unsigned unit, const struct blx__service *service)
 {
 	const struct sim_instance *instance = &judge->instances[host->number][unit];
+	int64_t failures_max = blx__service_is_copy(service) && !blx__service_is_vip(service)
+				       ? judge->copies_failures_max
+				       : service->failures_max;
 
-	if (service->seen == BLX_SERVICE_FAILED && service->failures_max > 0 &&
-		service->failures >= service->failures_max) {
+	if (service->seen == BLX_SERVICE_FAILED && failures_max > 0 &&
+		service->failures >= failures_max) {
 		return SIM_EXCUSE_FAILURES;
 	}
 	if (service->migration[0] != '\0') {
@@ -384,6 +387,7 @@ void sim_harm_see_node(
 void sim_harm_see_deployment(struct sim_availability *judge, const struct blx__item *item)
 {
 	struct blx__deployment record;
+	int64_t failures_max;
 	int64_t wanted;
 
 	if (blx__deployment_decode(blx__item_value(item), item->value_len, &record, NULL) != 0) {
@@ -400,6 +404,9 @@ void sim_harm_see_deployment(struct sim_availability *judge, const struct blx__i
 		sim_restart_at(&judge->copies_gap.held, now_of(judge), SIM_EXCUSE_COMMAND);
 	}
 	judge->copies_wanted = wanted;
+	failures_max = json_integer_value(
+		json_object_get(blx__deployment_target(&record)->template, "failures_max"));
+	judge->copies_failures_max = failures_max > 0 ? failures_max : BLX__COPY_FAILURES_MAX;
 	blx__deployment_finish(&record);
 }
 
