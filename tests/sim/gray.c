@@ -146,8 +146,8 @@ static void links_lose(const struct sim_gray_fault *fault, unsigned per_mille)
 	struct sim_net *net = &fault->gray->cluster->net;
 
 	for (unsigned i = 0; i < SIM_HOSTS_MAX; i++) {
-		net->links[i][fault->victim->number].loss = (fault->from >> i & 1) * per_mille;
-		net->links[fault->victim->number][i].loss = (fault->to >> i & 1) * per_mille;
+		sim_net_lose(net, i, fault->victim->number, (fault->from >> i & 1) * per_mille);
+		sim_net_lose(net, fault->victim->number, i, (fault->to >> i & 1) * per_mille);
 	}
 	sim_tell(net->world, fault->victim->name, "loses %u of 1000 packets", per_mille);
 }

@@ -39,6 +39,7 @@ struct sim_link *sim_conn_link_to(struct conn *conn, unsigned side)
 
 uint64_t sim_conn_latency(struct conn *conn, unsigned side)
 {
+	struct pipe *pipe = &conn->pipes[side];
 	const struct sim_link *link = sim_conn_link_to(conn, side);
 	uint64_t ns = link->latency_ns + blx__rng_below(&conn->net->rng, link->jitter_ns + 1);
 
@@ -46,7 +47,13 @@ uint64_t sim_conn_latency(struct conn *conn, unsigned side)
 		link->loss != 0 && i < RETRANSMITS_MAX && sim_chance(&conn->net->rng, link->loss);
 		i++) {
 		ns += RETRANSMIT_NS << i;
+		pipe->stats.sent++;
+		pipe->stats.retransmitted++;
+		if (pipe->stalled_ns < world_of(conn)->now_ns + ns) {
+			pipe->stalled_ns = world_of(conn)->now_ns + ns;
+		}
 	}
+	pipe->stats.sent++;
 	return ns;
 }
 

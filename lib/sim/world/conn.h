@@ -19,6 +19,8 @@ struct pipe {
 	struct sim_event give_up;
 	size_t bytes;
 	uint64_t last_ns;
+	uint64_t stalled_ns; /* until when a lost chunk holds up the others */
+	struct blx__stream_stats stats;
 	bool stuck;
 };
 

@@ -258,6 +258,17 @@ static uint64_t on_trip_ns(struct blx__stream *stream)
 				      : 0;
 }
 
+/* A chunk counts as one segment. Segments have no size, so no probe finds a black hole. */
+static bool on_stats(struct blx__stream *stream, struct blx__stream_stats *ret_stats)
+{
+	const struct pipe *out = &stream->conn->pipes[1 - stream->side];
+
+	*ret_stats = out->stats;
+	ret_stats->is_pending = out->bytes > 0;
+	ret_stats->is_stalled = out->stuck || stream->conn->net->world->now_ns < out->stalled_ns;
+	return true;
+}
+
 static void on_set_trust(struct blx__net *table, const struct blx__trust *trust)
 {
 	host_of(table)->trust = *trust;
@@ -286,7 +297,8 @@ static const struct blx__net_ops ops = {
 
 void sim_host_init(struct sim_host *host, struct sim_net *net, unsigned number, const char *name)
 {
-	host->table = (struct blx__net){.ops = &ops, .impl = host};
+	host->ops = ops;
+	host->table = (struct blx__net){.ops = &host->ops, .impl = host};
 	host->net = net;
 	host->number = number;
 	host->key = number;
@@ -387,6 +399,16 @@ void sim_net_finish(struct sim_net *net)
 		}
 	}
 	INVARIANT(blx__list_empty(&net->conns));
+}
+
+void sim_net_lose(struct sim_net *net, unsigned from, unsigned to, unsigned per_mille)
+{
+	net->links[from][to].loss = per_mille;
+	for (unsigned i = 0; per_mille != 0 && i < SIM_HOSTS_MAX; i++) {
+		if (net->hosts[i] != NULL) {
+			net->hosts[i]->ops.stats = on_stats;
+		}
+	}
 }
 
 void sim_net_cut(struct sim_net *net, unsigned from, unsigned to, bool cut)

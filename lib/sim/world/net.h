@@ -54,7 +54,8 @@ struct sim_net {
 /* What the network needs to know of a host; inside of what a host is. */
 struct sim_host {
 	struct blx__net table; /* impl is this struct */
-	struct sim_net *net;   /* borrowed */
+	struct blx__net_ops ops;
+	struct sim_net *net; /* borrowed */
 	unsigned number;
 	unsigned key; /* the number of the host whose key it has: its own, unless that was stolen */
 	const char *name; /* borrowed */
@@ -91,6 +92,10 @@ void sim_host_up(struct sim_host *host);
 bool sim_host_idle(const struct sim_host *host);
 
 void sim_net_cut(struct sim_net *net, unsigned from, unsigned to, bool cut);
+
+/* From the first loss on, all hosts have the counters of TCP. Members then measure and probe their
+ * links, which a run without losses is spared. */
+void sim_net_lose(struct sim_net *net, unsigned from, unsigned to, unsigned per_mille);
 
 /* Resets what connects the two now. */
 void sim_net_reset(struct sim_net *net, unsigned a, unsigned b);
