@@ -49,8 +49,8 @@ static void run_link_faults(struct blx__reader *reader)
 		const struct blx__link_row *row = &faults.rows[i];
 
 		FUZZ_ALWAYS(row->to == OWN && row->fault.loss_percent <= 100);
-		FUZZ_ALWAYS(blx__link_faults_has_black_hole(&faults, OWN, row->from) ==
-			    (row->fault.loss_percent == 0));
+		FUZZ_ALWAYS((blx__link_faults_between(&faults, OWN, row->from).dropped_bytes !=
+				    0) == (row->fault.loss_percent == 0));
 	}
 	shown = blx__link_faults_json(&faults, &view);
 	FUZZ_HOLDS(json_array_size(shown) == faults.count);

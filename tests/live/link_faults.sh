@@ -109,6 +109,22 @@ case_loss_30() {
 	holds_about 30 "loss n1>n2, loss n2>n1" 50
 }
 
+# All links of the leader. Another voter takes over, and stays.
+case_loss_leader() {
+	local term began=$SECONDS
+	for i in 2 3; do
+		lose 1 "$i" 10
+		lose "$i" 1 10
+	done
+	until_true 30 grep -q "n1 hands leadership of group 0 over to n[23], because its links" "$dir/n1.log"
+	until_true 30 has_other_leader
+	echo "ok: n1 has handed over after $((SECONDS - began)) s"
+	term=$(status n2 term)
+	for ((began = SECONDS; SECONDS < began + hold_s; )); do on n2 kv put /k v >/dev/null; done
+	status_is n2 term "$term" || fail "the new leader has not stayed"
+}
+has_other_leader() { status_is n2 leader n2 || status_is n2 leader n3; }
+
 # No large message is sent, and the probes do the connection no harm. The doctor's advice works.
 case_hole_idle() {
 	local lost ping
@@ -168,7 +184,7 @@ case_load() {
 	[ "$(status n1 counters.proposals)" -gt 1000 ] || fail "there was no load"
 }
 
-[ $# != 0 ] || set -- load paused cut hole_idle hole_busy loss_5 loss_10 loss_30
+[ $# != 0 ] || set -- load paused cut hole_idle hole_busy loss_5 loss_10 loss_30 loss_leader
 until_true 60 lead
 for one in "$@"; do
 	echo "--- $one"

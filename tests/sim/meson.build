@@ -488,7 +488,7 @@ if plain
 endif
 
 foreach name : ['partition', 'paused-leader', 'killed-leader', 'restarted-all', 'stuck-leader', 'held-up', 'lost-disk', 'cut-install', 'transfer-lagging', 'lease',
-  'lease-transfer', 'kept-lease', 'kept-lease-paused', 'renewal-at-former-leader',
+  'lease-transfer', 'kept-lease', 'kept-lease-paused', 'renewal-at-former-leader', 'lossy-leader',
   'grow-from-one', 'shrink-to-one', 'late-snapshot', 'spare-segments', 'quiet', 'upgrade', 'foreign-group', 'busy-hosts',
   'clean-stop', 'restored-voter', 'watermark', 'spoiled-replica', 'rebuilt-founder', 'rebuilt-pair', 'torn-start',
   'rebuilt-last-replica', 'old-founder', 'old-voters', 'restored-all', 'restored-sole', 'recover-fork', 'recover-same-term',
@@ -539,6 +539,7 @@ foreach name, how : {
     # Only one seed in a thousand shows the lack of this cure.
     'early-demotion': ['cure:26', 'shrink-to-one'],
     'torn-start': ['torn-start', 'torn-start'],
+    'lossy-leader': ['no-step-down', 'lossy-leader'],
   }
   test('sim-finds-' + name, blixard_sim,
     args: ['--mutate', how[0], '--story', files('stories/' + how[1] + '.story')], suite: 'sim')

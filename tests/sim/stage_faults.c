@@ -43,6 +43,22 @@ static bool do_mute(struct sim_stage *stage, char **words)
 	return true;
 }
 
+/* drop SIDE SIDE PER_MILLE: the links between the two lose packets, both ways */
+static bool do_drop(struct sim_stage *stage, char **words)
+{
+	unsigned per_mille = (unsigned)number_of(words[3]);
+
+	for (const char *a = words[1]; *a != '\0'; a++) {
+		for (const char *b = words[2]; *b != '\0'; b++) {
+			sim_net_lose(&stage->cluster.net, (unsigned)(*a - 'A'),
+				(unsigned)(*b - 'A'), per_mille);
+			sim_net_lose(&stage->cluster.net, (unsigned)(*b - 'A'),
+				(unsigned)(*a - 'A'), per_mille);
+		}
+	}
+	return true;
+}
+
 static bool do_mend(struct sim_stage *stage, char **words)
 {
 	sim_cluster_link_all(&stage->cluster);
@@ -218,4 +234,5 @@ const struct sim_stage_verb sim_stage_faults[] = {{"cut", 3, do_cut}, {"mute", 3
 	{"clock", 3, do_clock}, {"shake", 3, do_shake}, {"stall", 3, do_stall},
 	{"late", 3, do_stall}, {"kill", 2, do_kill}, {"power", 2, do_power}, {"start", 2, do_start},
 	{"restart", 3, do_restart}, {"upgrade", 2, do_upgrade}, {"downgrade", 2, do_downgrade},
-	{"lose", 2, do_lose}, {"stop", 2, do_stop}, {"sync", 3, do_sync}, {0}};
+	{"lose", 2, do_lose}, {"stop", 2, do_stop}, {"sync", 3, do_sync}, {"drop", 4, do_drop},
+	{0}};

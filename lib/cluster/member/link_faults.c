@@ -96,17 +96,23 @@ static void expire_rows(struct blx__link_faults *faults, const struct blx__link_
 	}
 }
 
-bool blx__link_faults_has_black_hole(const struct blx__link_faults *faults, uint64_t a, uint64_t b)
+struct blx__link_fault blx__link_faults_between(
+	const struct blx__link_faults *faults, uint64_t a, uint64_t b)
 {
+	struct blx__link_fault found = {0};
+
 	for (unsigned i = 0; i < faults->count; i++) {
 		const struct blx__link_row *row = &faults->rows[i];
 
-		if (row->fault.dropped_bytes != 0 &&
-			((row->from == a && row->to == b) || (row->from == b && row->to == a))) {
-			return true;
+		if ((row->from != a || row->to != b) && (row->from != b || row->to != a)) {
+			continue;
 		}
+		if (row->fault.dropped_bytes != 0) {
+			return row->fault;
+		}
+		found = row->fault;
 	}
-	return false;
+	return found;
 }
 
 /* ---- frames ---- */

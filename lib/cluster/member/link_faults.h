@@ -57,8 +57,9 @@ void blx__link_faults_tick(struct blx__link_faults *faults, const struct blx__li
 void blx__link_faults_on_frame(struct blx__link_faults *faults, const struct blx__link_view *view,
 	uint64_t sender, struct blx__reader *reader);
 
-/* Returns whether a link drops large packets, in either direction. */
-bool blx__link_faults_has_black_hole(const struct blx__link_faults *faults, uint64_t a, uint64_t b);
+/* Returns the fault of a link in either direction. A black hole goes before a loss. */
+struct blx__link_fault blx__link_faults_between(
+	const struct blx__link_faults *faults, uint64_t a, uint64_t b);
 
 /* Returns "link_faults" of the status. NULL: out of memory. */
 json_t *blx__link_faults_json(

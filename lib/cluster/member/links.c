@@ -158,5 +158,17 @@ bool blx__links_have(
 	PRE(a != b);
 
 	return !lacks(links, system, a, b) && !lacks(links, system, b, a) &&
-	       !blx__link_faults_has_black_hole(&links->faults, a, b);
+	       blx__link_faults_between(&links->faults, a, b).dropped_bytes == 0;
+}
+
+bool blx__links_are_lossy(
+	const struct blx__links *links, const struct blx__group *system, uint64_t a, uint64_t b)
+{
+	uint64_t own = blx__group_own_id(system);
+
+	PRE(a != b);
+
+	return blx__link_faults_between(&links->faults, a, b).loss_percent != 0 ||
+	       ((a == own || b == own) &&
+		       blx__quality_is_lossy(blx__group_info(system)->peers, a == own ? b : a));
 }

@@ -53,4 +53,8 @@ void blx__links_on_frame(struct blx__links *links, struct blx__group *system, ui
 bool blx__links_have(
 	const struct blx__links *links, const struct blx__group *system, uint64_t a, uint64_t b);
 
+/* Returns whether their link loses packets in either direction, as far as this member knows. */
+bool blx__links_are_lossy(
+	const struct blx__links *links, const struct blx__group *system, uint64_t a, uint64_t b);
+
 #endif

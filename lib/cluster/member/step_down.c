@@ -46,21 +46,49 @@ static bool voter_is_behind_cut(const struct candidacy *candidacy, uint64_t id)
 	       blx__group_format(system, candidacy->id) >= BLX__FORMAT_LINKS;
 }
 
-static bool voter_supports(const struct blx__member *voter, void *data)
+static bool voter_has_link(const struct blx__member *voter, void *data)
 {
 	const struct candidacy *candidacy = data;
 	const struct blx__node *node = candidacy->node;
 
 	return voter->id == candidacy->id ||
-	       (blx__links_have(&node->links, node->group, candidacy->id, voter->id) &&
-		       (voter_keeps_up(candidacy, voter->id) ||
-			       voter_is_behind_cut(candidacy, voter->id)));
+	       blx__links_have(&node->links, node->group, candidacy->id, voter->id);
 }
 
-/* Returns the voter with the longest log among those that could commit. 0: none. If the group has
- * stalled, a voter keeps up only if it has stored all entries that wait: those of earlier terms
+static bool voter_has_sound_link(const struct blx__member *voter, void *data)
+{
+	const struct candidacy *candidacy = data;
+	const struct blx__node *node = candidacy->node;
+
+	return voter->id == candidacy->id ||
+	       (voter_has_link(voter, data) &&
+		       !blx__links_are_lossy(&node->links, node->group, candidacy->id, voter->id));
+}
+
+static bool voter_helps_commit(const struct blx__member *voter, void *data)
+{
+	const struct candidacy *candidacy = data;
+
+	return voter_has_link(voter, data) &&
+	       (voter_keeps_up(candidacy, voter->id) ||
+		       (voter->id != candidacy->id && voter_is_behind_cut(candidacy, voter->id)));
+}
+
+/* It need not keep up, which no voter does behind this leader's lossy links. */
+static bool voter_helps_without_loss(const struct blx__member *voter, void *data)
+{
+	const struct candidacy *candidacy = data;
+
+	return voter_has_sound_link(voter, data) &&
+	       blx__group_reaches(candidacy->group, voter->id) &&
+	       !blx__disk_is_unfit(candidacy->group, voter->id);
+}
+
+/* Returns the voter with the longest log among those that a majority helps. 0: none. If the group
+ * has stalled, a voter keeps up only if it has stored all entries that wait: those of earlier terms
  * commit only with one of this term. */
-static uint64_t successor_find(const struct blx__node *node, struct blx__group *group)
+static uint64_t successor_find(
+	const struct blx__node *node, struct blx__group *group, blx__member_test helps)
 {
 	const struct blx__members *members = blx__group_members(group);
 	struct blx__raft *raft = blx__group_raft(group);
@@ -73,8 +101,8 @@ static uint64_t successor_find(const struct blx__node *node, struct blx__group *
 	for (unsigned i = 0; i < members->count; i++) {
 		candidacy.id = members->list[i].id;
 		if (members->list[i].role == BLX__VOTER && candidacy.id != node->identity.id &&
-			voter_keeps_up(&candidacy, candidacy.id) &&
-			blx__members_majority(members, voter_supports, &candidacy) &&
+			helps(&members->list[i], &candidacy) &&
+			blx__members_majority(members, helps, &candidacy) &&
 			(best == 0 || blx__raft_match(raft, candidacy.id) >
 					      blx__raft_match(raft, best))) {
 			best = candidacy.id;
@@ -83,22 +111,27 @@ static uint64_t successor_find(const struct blx__node *node, struct blx__group *
 	return best;
 }
 
-static void replica_step_down(struct blx__node *node, struct blx__replica *replica)
+/* Returns whether this leader reaches a majority only over lossy links. */
+static bool needs_lossy_links(const struct blx__node *node, struct blx__group *group)
+{
+	const struct blx__members *members = blx__group_members(group);
+	struct candidacy own = {.node = node, .group = group, .id = node->identity.id};
+
+	return !blx__members_majority(members, voter_has_sound_link, &own) &&
+	       blx__members_majority(members, voter_has_link, &own);
+}
+
+static void hand_over(struct blx__node *node, struct blx__replica *replica, blx__member_test helps,
+	const char *cause)
 {
 	struct blx__group *group = replica->group;
-	struct blx__speed_report disk = blx__disk_speed_of(group, node->identity.id);
-	uint64_t timeout_ns = blx__group_timeout_ns(group);
 	char name[BLX__NAME_LEN_MAX + 32];
 	uint64_t successor;
 
-	PRE(blx__group_is_leader(group));
-
-	if ((!disk.is_slow && blx__group_commit_wait_ms(group) * BLX__NS_PER_MS <
-				      STALLED_TIMEOUTS * timeout_ns) ||
-		blx__group_now_ns(group) < replica->step_down_ns) {
+	if (blx__group_now_ns(group) < replica->step_down_ns) {
 		return;
 	}
-	successor = successor_find(node, group);
+	successor = successor_find(node, group, helps);
 	if (successor == 0) {
 		return;
 	}
@@ -106,13 +139,31 @@ static void replica_step_down(struct blx__node *node, struct blx__replica *repli
 	if (blx__changes_transfer_begin(group, successor) != 0) {
 		return;
 	}
-	replica->step_down_ns = blx__group_now_ns(group) + RETRY_TIMEOUTS * timeout_ns;
+	replica->step_down_ns =
+		blx__group_now_ns(group) + RETRY_TIMEOUTS * blx__group_timeout_ns(group);
 	blx__log(BLX__LOG_WARN, "node", "%s hands leadership of group %u over to %s, because %s",
 		node->identity.name, replica->number,
-		blx__group_member_name(node->group, successor, name, sizeof name),
-		disk.is_hung   ? "its disk hangs"
-		: disk.is_slow ? "its disk is slow"
-			       : "it reaches no majority that can store entries");
+		blx__group_member_name(node->group, successor, name, sizeof name), cause);
+}
+
+static void replica_step_down(struct blx__node *node, struct blx__replica *replica)
+{
+	struct blx__group *group = replica->group;
+	struct blx__speed_report disk = blx__disk_speed_of(group, node->identity.id);
+
+	PRE(blx__group_is_leader(group));
+
+	if (disk.is_slow || blx__group_commit_wait_ms(group) * BLX__NS_PER_MS >=
+				    STALLED_TIMEOUTS * blx__group_timeout_ns(group)) {
+		hand_over(node, replica, voter_helps_commit,
+			disk.is_hung   ? "its disk hangs"
+			: disk.is_slow ? "its disk is slow"
+				       : "it reaches no majority that can store entries");
+	}
+	if (group == node->group && needs_lossy_links(node, group)) {
+		hand_over(node, replica, voter_helps_without_loss,
+			"its links to the other voters lose packets");
+	}
 }
 
 void blx__step_down_tick(struct blx__node *node)

@@ -3,7 +3,8 @@
  * A leader transfers leadership if its disk is much slower than others (group/io/disk_speed.h), or
  * if its group cannot commit (group/commit_wait.h). It does so in each group that it leads, and
  * only to a voter that would do better: one that has a sound disk, and links to a majority with
- * sound disks.
+ * sound disks. The leader of the system group, on which all leases depend, also goes if it reaches
+ * a majority only over lossy links (member/links.h), and another voter has sound ones.
  *
  * Without such a voter the leader stays, because it still confirms reads and renews leases. An
  * election would need the disks of a majority. Loop thread only.

@@ -22,6 +22,16 @@ static struct blx__loss_count *advance(struct blx__loss *loss, uint64_t now_ns)
 	return &loss->parts[part % BLX__LOSS_PARTS];
 }
 
+static bool is_lossy_share(int64_t lost, int64_t sent)
+{
+	return lost > 0 && lost * 100 >= sent * BLX__LOSS_PERCENT_MIN;
+}
+
+static void streak_note(struct blx__loss *loss, bool is_bad)
+{
+	loss->streak = is_bad ? loss->streak + !blx__loss_is_failing(loss) : 0;
+}
+
 void blx__loss_sample(
 	struct blx__loss *loss, uint64_t now_ns, const struct blx__stream_stats *stats)
 {
@@ -31,6 +41,7 @@ void blx__loss_sample(
 	uint32_t duplicates;
 
 	if (stats == NULL || stats->is_stalled) {
+		streak_note(loss, stats != NULL);
 		return;
 	}
 	sent = stats->sent - loss->counted.sent;
@@ -42,6 +53,7 @@ void blx__loss_sample(
 	part->sent += sent;
 	part->lost += (int64_t)retransmitted - duplicates;
 	part->lossy_samples += retransmitted > duplicates;
+	streak_note(loss, is_lossy_share((int64_t)retransmitted - duplicates, sent));
 }
 
 static struct blx__loss_count sum_parts(const struct blx__loss *loss)
@@ -61,16 +73,21 @@ unsigned blx__loss_percent(const struct blx__loss *loss)
 	struct blx__loss_count sum = sum_parts(loss);
 
 	if (sum.lossy_samples < BLX__LOSS_SAMPLES_MIN || sum.lost < BLX__LOSS_SAMPLES_MIN ||
-		sum.lost * 100 < sum.sent * BLX__LOSS_PERCENT_MIN) {
+		!is_lossy_share(sum.lost, sum.sent)) {
 		return 0;
 	}
 	/* A retransmitted SYN has no data, so more may be lost than sent. */
 	return sum.lost < sum.sent ? (unsigned)((sum.lost * 100 + sum.sent / 2) / sum.sent) : 100;
 }
 
+bool blx__loss_is_failing(const struct blx__loss *loss)
+{
+	return loss->streak == BLX__LOSS_STREAK_MIN;
+}
+
 bool blx__loss_is_suspected(const struct blx__loss *loss)
 {
 	struct blx__loss_count sum = sum_parts(loss);
 
-	return sum.lost > 0 && 2 * sum.lost * 100 >= sum.sent * BLX__LOSS_PERCENT_MIN;
+	return is_lossy_share(2 * sum.lost, sum.sent);
 }

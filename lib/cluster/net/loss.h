@@ -24,6 +24,9 @@
 #define BLX__LOSS_PERCENT_MIN 2
 #define BLX__LOSS_SAMPLES_MIN 4
 
+/* A link is failing if this many samples in a row were stalled, or had that share of losses. */
+#define BLX__LOSS_STREAK_MIN 3
+
 struct blx__loss_count {
 	int64_t sent;
 	int64_t lost;           /* negative if duplicates are reported after their part has ended */
@@ -35,6 +38,7 @@ struct blx__loss {
 	struct blx__loss_count parts[BLX__LOSS_PARTS]; /* a ring */
 	uint64_t part;                                 /* the present one, since the clock began */
 	struct blx__stream_stats counted;              /* of the present connection */
+	unsigned streak;                               /* at most BLX__LOSS_STREAK_MIN */
 	uint64_t sent_total;
 	uint64_t retransmitted_total;
 };
@@ -48,6 +52,10 @@ void blx__loss_sample(
 
 /* Returns the recent loss, from BLX__LOSS_PERCENT_MIN to 100. 0: the link is not lossy. */
 unsigned blx__loss_percent(const struct blx__loss *loss);
+
+/* Returns whether the link is failing now. That is known sooner than the share, which waits for the
+ * end of each stall, and which earlier traffic dilutes. A cut link is failing, too. */
+bool blx__loss_is_failing(const struct blx__loss *loss);
 
 /* Returns whether the link may be lossy, so that it must carry enough packets to tell. */
 bool blx__loss_is_suspected(const struct blx__loss *loss);

@@ -145,6 +145,14 @@ struct blx__link_fault blx__quality_fault(const struct blx__peers *peers, uint64
 	return (struct blx__link_fault){.loss_percent = blx__loss_percent(&peer->quality.loss)};
 }
 
+bool blx__quality_is_lossy(const struct blx__peers *peers, uint64_t id)
+{
+	const struct peer *peer = blx__peer_find(peers, id);
+
+	return peer != NULL && (blx__loss_is_failing(&peer->quality.loss) ||
+				       blx__loss_percent(&peer->quality.loss) != 0);
+}
+
 /* ---- metrics ---- */
 
 static void add_totals(const struct blx__peers *peers, bool retransmitted, struct blx__metrics *out)

@@ -52,6 +52,9 @@ void blx__quality_finish(struct peer *peer);
 
 struct blx__link_fault blx__quality_fault(const struct blx__peers *peers, uint64_t id);
 
+/* Returns whether the link to that member is lossy or failing (net/loss.h). */
+bool blx__quality_is_lossy(const struct blx__peers *peers, uint64_t id);
+
 void blx__quality_metrics(const struct blx__peers *peers, struct blx__metrics *out);
 
 #endif

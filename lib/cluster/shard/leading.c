@@ -2,6 +2,7 @@
 #include "cluster/shard/leading.h"
 
 #include "cluster/group/io/disk.h"
+#include "cluster/net/quality.h"
 #include "cluster/group/io/disk_monitor.h"
 #include "cluster/group/membership/changes.h"
 #include "cluster/shard/replica.h"
@@ -125,6 +126,7 @@ static int see(struct blx__shards *shards, const struct blx__member *member, boo
 	seen->is_up = blx__group_reaches(system, member->id);
 	seen->is_fit =
 		!blx__disk_is_unfit(system, member->id) &&
+		!blx__quality_is_lossy(blx__group_info(system)->peers, member->id) &&
 		!blx__scheduling_bars(shards, member->id) &&
 		(is_self || blx__commit_marks_reached(&shards->leading.marks, system, member->id));
 	return 0;

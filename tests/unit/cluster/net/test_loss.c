@@ -47,6 +47,24 @@ Test(loss, steady_loss_is_named_with_its_share_and_fades)
 	cr_assert_not(blx__loss_is_suspected(&loss));
 }
 
+Test(loss, a_link_is_failing_after_a_streak_whatever_it_has_carried_before)
+{
+	pass(20, 10000, 1, 0);
+	pass(BLX__LOSS_STREAK_MIN - 1, 20, 5, 0);
+	pass(1, 20, 5, 5);
+	pass(BLX__LOSS_STREAK_MIN - 1, 20, 5, 0);
+	cr_assert_not(blx__loss_is_failing(&loss));
+	stats.is_stalled = true;
+	pass(1, 0, 0, 0);
+	cr_assert(blx__loss_is_failing(&loss));
+	stats.is_stalled = false;
+	pass(5, 20, 5, 0);
+	cr_assert(blx__loss_is_failing(&loss));
+	cr_assert_eq(blx__loss_percent(&loss), 0);
+	pass(1, 20, 0, 0);
+	cr_assert_not(blx__loss_is_failing(&loss));
+}
+
 Test(loss, a_small_share_is_no_fault)
 {
 	pass(60, 1000, 19, 0);

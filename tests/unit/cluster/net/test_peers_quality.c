@@ -186,9 +186,9 @@ static void assert_all_report(const char *fields)
 		json_t *found = blx__link_faults_json(&world.faults[id], &view);
 
 		cr_assert(json_equal(found, wanted), "m%u: %s", id, json_dumps(found, 0));
-		cr_assert_eq(
-			blx__link_faults_has_black_hole(&world.faults[id], 2, 1), fields != NULL);
-		cr_assert_not(blx__link_faults_has_black_hole(&world.faults[id], 1, 3));
+		cr_assert_eq(blx__link_faults_between(&world.faults[id], 2, 1).dropped_bytes != 0,
+			fields != NULL);
+		cr_assert_eq(blx__link_faults_between(&world.faults[id], 1, 3).dropped_bytes, 0);
 		cr_assert_eq(members[id].guests_failed, 0, "m%u would log a probe", id);
 		json_decref(found);
 	}
