@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads the journals of fake hosts (fake_units.h), and finds units that ran on two hosts at once."""
 import dataclasses
+import itertools
 import math
 from collections.abc import Iterator
 
@@ -51,6 +52,6 @@ class Journals:
 
     def overlaps(self) -> Iterator[str]:
         runs = sorted(self.runs)
-        for first, second in zip(runs, runs[1:], strict=False):
+        for first, second in itertools.pairwise(runs):
             if first.unit == second.unit and second.start < first.end:
                 yield f"{first.unit} started on {second.host} while it could run on {first.host}"

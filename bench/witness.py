@@ -3,6 +3,7 @@
 of the service. It asks the kernel, and none of the products."""
 import contextlib
 import ctypes
+import itertools
 import os
 import select
 import socket
@@ -127,7 +128,7 @@ class Witness:
         """The longest time without an answer. One that began before counts in full."""
         times = [answer.at for answer in self.answers if answer.at <= ended]
         times = [at for at in times if at < began][-1:] + [at for at in times if at >= began] + [ended]
-        return max(later - earlier for earlier, later in zip(times, times[1:], strict=False))
+        return max(later - earlier for earlier, later in itertools.pairwise(times))
 
     def since(self, began: float) -> list[Sample]:
         return [sample for sample in self.samples if sample.at >= began]

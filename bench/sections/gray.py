@@ -49,7 +49,7 @@ def hang(bench: Bench, titles: list[str]) -> None:
             for disk in disks:
                 stack.enter_context(disk.frozen())
             time.sleep(HANG_S)
-        for title, figures in zip(titles, loads, strict=False):
+        for title, figures in zip(titles, loads, strict=True):
             add(bench, title, f"no write while the leader's disk hangs for {HANG_S} s", "ms",
                 min(figures["gap_ms"], HANG_S * 1000))
 
@@ -137,7 +137,7 @@ def silent_member(bench: Bench, titles: list[str], role: str) -> None:
                 connections_to(cluster.hosts[victim]))
             network.pull(f"{cluster.title}-{victim}")
         time.sleep(SILENCE_S)
-        for title, processes in zip(titles, holders, strict=False):
+        for title, processes in zip(titles, holders, strict=True):
             add(bench, title, f"silent {role}, locks lost", f"of {HOLDERS}",
                 sum(process.poll() is not None for process in processes))
 

@@ -67,7 +67,7 @@ def client(hosts: Site, name: str) -> Iterator[list[Request]]:
 
 def outage_s(requests: list[Request]) -> float:
     times = [request.at for request in requests if request.answer] + [time.monotonic()]
-    return min(max(after - before for before, after in zip(times, times[1:], strict=False)), LIMIT_S)
+    return min(max(after - before for before, after in itertools.pairwise(times)), LIMIT_S)
 
 
 def failed_percent(requests: list[Request]) -> float:
@@ -233,6 +233,6 @@ def run(bench: Bench) -> None:
     for title, found in figures.items():
         for what, unit, value in found:
             bench.add(f"{title}: {what}", unit, value)
-    if faults := [f"{title}: {future.exception()}" for title, future in zip(titles, futures, strict=False)
+    if faults := [f"{title}: {future.exception()}" for title, future in zip(titles, futures, strict=True)
                   if future.exception()]:
         raise Fault("; ".join(faults))

@@ -70,12 +70,12 @@ def run(bench: Bench) -> None:
     figures: list[list[Figure]] = [[] for _ in clusters]
     with concurrent.futures.ThreadPoolExecutor(len(clusters)) as pool:
         futures = [pool.submit(found.extend, compete(bench, *cluster, is_ended))
-                   for cluster, found in zip(clusters, figures, strict=False)]
+                   for cluster, found in zip(clusters, figures, strict=True)]
         try:
             concurrent.futures.wait(futures)
         finally:
             is_ended.set()  # after an interrupt, the threads skip their remaining events
-    for (who, _), found in zip(clusters, figures, strict=False):
+    for (who, _), found in zip(clusters, figures, strict=True):
         for what, unit, value in found:
             bench.add(f"{who.title}: {what}", unit, value)
     if faults := [str(future.exception()) for future in futures if future.exception()]:

@@ -2,6 +2,7 @@
 # mypy: allow-untyped-calls, disable-error-code=import
 """needless restarts with failover.time 3s, during -t and beside -b busy processes (as root)"""
 import contextlib
+import itertools
 import os
 import statistics
 import sys
@@ -38,7 +39,7 @@ def run(bench: Bench) -> None:
                 hosts.ask("for i in 1 2 3; do journal $i 20; done")
         idle_after, total_after = cpu_ticks()
         samples = witness.samples[first:]
-        changes = list(zip(samples, samples[1:], strict=False))
+        changes = list(itertools.pairwise(samples))
         for what, unit, value in (
                 ("duration", "min", (time.monotonic() - began) / 60),
                 ("needless stops or restarts of the service", "times",

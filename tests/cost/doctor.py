@@ -162,7 +162,7 @@ def check_bounds():
     failed = check_ls()
     for kind, (make, *bounds) in KINDS.items():
         costs = count_costs(make, COUNT, empty[1] + bounds[1] * COUNT)
-        for what, most, low, high in zip(('instructions', 'bytes of heap'), bounds, empty, costs, strict=False):
+        for what, most, low, high in zip(('instructions', 'bytes of heap'), bounds, empty, costs, strict=True):
             cost = (high - low) / COUNT
             failed |= not most / 10 <= cost <= most
             print(f'{cost:.0f} {what} for each {kind}; at most {most}')
@@ -277,7 +277,7 @@ def check_page(program):
             if count == COUNT:
                 check_problems(site, program)
     failed = False
-    for route, low, high in zip(ROUTES, *heaps, strict=False):
+    for route, low, high in zip(ROUTES, *heaps, strict=True):
         cost = (high - low) / (counts[1] - counts[0])
         most = LOOSER.get(route, ROUTE_BYTES)
         failed |= cost > most

@@ -168,6 +168,6 @@ signal.signal(signal.SIGINT, signal.default_int_handler)
 signal.signal(signal.SIGHUP, signal.SIG_DFL)
 with concurrent.futures.ThreadPoolExecutor(len(CASES)) as pool:
     failures = [future.exception() for future in [pool.submit(case) for case in CASES]]
-for case, failure in zip(CASES, failures, strict=False):
+for case, failure in zip(CASES, failures, strict=True):
     print("ok:" if failure is None else f"FAILED: {failure!r}:", case.__name__)
 sys.exit(any(failures))

@@ -143,11 +143,11 @@ def faults(samples, lives, acks, rows):
 
 def outages(steps, acks):
     """Yields the name, the longest time without a write, and the time to a write on another host."""
-    for (began, name), (ended, _) in zip(steps, steps[1:], strict=False):
+    for (began, name), (ended, _) in itertools.pairwise(steps):
         during = [ack for ack in acks if ack[0] < began][-1:]
         during += [ack for ack in acks if began <= ack[0] < ended]
         moved = next(at for at, host, _ in during if host != during[0][1])
-        yield name, max(b[0] - a[0] for a, b in zip(during, during[1:], strict=False)), moved - began
+        yield name, max(b[0] - a[0] for a, b in itertools.pairwise(during)), moved - began
 
 
 def table(path, fields):

@@ -53,7 +53,7 @@ def only(source, change, member="n3"):
 class Rules(unittest.TestCase):
     def assert_faults(self, verdict, *parts):
         self.assertEqual(len(verdict.faults), len(parts), verdict.faults)
-        for fault, part in zip(verdict.faults, parts, strict=False):
+        for fault, part in zip(verdict.faults, parts, strict=True):
             self.assertRegex(fault, part)
 
     def test_a_correct_failover_has_figures_and_no_fault(self):
