@@ -246,6 +246,10 @@ enum sim_excuse sim_truth_judge(struct sim_availability *judge, const struct sim
 			       ? judge_attested(judge, claim, quorum, since)
 			       : judge_ready(judge, claim, since, 0);
 	}
+	if (quorum != NULL) { /* the host may not know yet that it has the service */
+		sim_restart_at(&since, quorum->lagged_ns[claim->host->number],
+			SIM_EXCUSE_HOST_LAGS_IN_GROUP);
+	}
 	return claim->member == judge->conditions.leader ? judge_cause(judge, claim, since)
 							 : SIM_JUDGED;
 }

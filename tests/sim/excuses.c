@@ -58,7 +58,7 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 		"the host's disk stalls"},
 	[SIM_EXCUSE_REPLICA_LAGS] = {"replica-lags", T | R | H, FURTHER, FAULT, 60,
 		"the host's replica lags by a second, or by a renewal of its lease"},
-	[SIM_EXCUSE_HOST_LAGS_IN_GROUP] = {"host-lags-in-group", R | H, SHARDS, FAULT, 30,
+	[SIM_EXCUSE_HOST_LAGS_IN_GROUP] = {"host-lags-in-group", T | R | H, SHARDS, FAULT, 30,
 		"the host lags in a group with services"},
 	[SIM_EXCUSE_NO_MEMBER] = {"no-member", T | R | H, REASONS, SETUP, 0,
 		"the host's member is not in the cluster"},
