@@ -120,13 +120,17 @@ static void group_set_encode(struct blx__buf *body, const struct blx__group_set 
 
 static uint8_t flags_of(const struct blx__steward *steward, enum blx__keep_form form)
 {
-	if (form == BLX__KEEP_RENEWAL &&
-		blx__steward_lapses_to_tell(steward) != steward->told_lapses &&
-		blx__setting_of(blx__group_inside(steward->group).tree, BLX__SETTING_VERSION) >=
-			BLX__FORMAT_HOST_PROBATION) {
-		return BLX__KEEP_AFTER_LAPSE;
+	uint8_t flags = form == BLX__KEEP_STATUS ? BLX__KEEP_ONLY_STATUS : 0;
+
+	if (blx__setting_of(blx__group_inside(steward->group).tree, BLX__SETTING_VERSION) <
+		BLX__FORMAT_HOST_PROBATION) {
+		return flags;
 	}
-	return form == BLX__KEEP_STATUS ? BLX__KEEP_ONLY_STATUS : 0;
+	if (form == BLX__KEEP_RENEWAL &&
+		blx__steward_lapses_to_tell(steward) != steward->told_lapses) {
+		flags = BLX__KEEP_AFTER_LAPSE;
+	}
+	return steward->length.granted_ns == 0 ? flags | BLX__KEEP_BEFORE_FIRST : flags;
 }
 
 /* loop/hosts.c has the layout. */

@@ -50,6 +50,7 @@ static void follow(struct blx__hosts *hosts)
 	for (i = 0; i < hosts->count; i++) {
 		hosts->list[i].kept_ns = 0;
 		hosts->list[i].lapsed_ns = 0;
+		hosts->list[i].unused_ns = 0;
 		hosts->list[i].attester = (struct blx__attester){.has_attested = false};
 		if (hosts->list[i].taking > 0) {
 			hosts->list[left++] = hosts->list[i];
@@ -92,14 +93,27 @@ uint64_t blx__hosts_lapsed_ns(struct blx__hosts *hosts, const char *name)
 	return host != NULL ? host->lapsed_ns : 0;
 }
 
+/* A process asks for a second renewal only when its first has taken effect (decide/lease_fault.h).
+ * But each new process asks for a first one, and may end before it can tell of any fault. */
+static bool renews_in_vain(struct blx__hosts *hosts, const struct blx__host_kept *host)
+{
+	return host->unused_ns != 0 && host->kept_ns - host->unused_ns >= host->lease_ns &&
+	       blx__leader_time_ns(hosts->group) - host->kept_ns < host->lease_ns;
+}
+
 const char *blx__hosts_lease_fault(struct blx__hosts *hosts, const char *name)
 {
 	const struct blx__host_kept *host = host_of(hosts, name, false);
 
-	return host != NULL && host->fault[0] != '\0' &&
-			       blx__group_now_ns(hosts->group) - host->fault_ns <
-				       FAULT_REPEATS * BLX__LEASE_FAULT_EVERY_NS
-		       ? host->fault
+	if (host == NULL) {
+		return NULL;
+	}
+	if (host->fault[0] != '\0' && blx__group_now_ns(hosts->group) - host->fault_ns <
+					      FAULT_REPEATS * BLX__LEASE_FAULT_EVERY_NS) {
+		return host->fault;
+	}
+	return renews_in_vain(hosts, host)
+		       ? "none of its renewals takes effect; its member may keep crashing"
 		       : NULL;
 }
 
@@ -246,6 +260,7 @@ struct body {
 	bool keeps_fault;
 	bool is_only_status;
 	bool is_after_lapse;
+	bool is_before_first;
 	int64_t boot; /* 0: the request names none */
 	bool attests;
 	struct blx__attestation attestation;
@@ -262,6 +277,8 @@ static bool tail_decode(struct blx__reader *reader, struct body *body)
 {
 	uint8_t flags = blx__get_u8(reader);
 
+	body->is_before_first = (flags & BLX__KEEP_BEFORE_FIRST) != 0;
+	flags &= (uint8_t)~BLX__KEEP_BEFORE_FIRST;
 	body->keeps_fault = false;
 	body->is_only_status = flags == BLX__KEEP_ONLY_STATUS;
 	body->is_after_lapse = flags == BLX__KEEP_AFTER_LAPSE;
@@ -369,6 +386,9 @@ static bool take_report(struct blx__hosts *hosts, struct blx__host_kept *host,
 		return body->is_only_status;
 	}
 	hosts->has_news = hosts->has_news || host->kept_ns == 0;
+	if (!body->is_before_first && !standing->is_other_boot) {
+		host->unused_ns = 0;
+	}
 	if (body->attests && !standing->is_other_boot) {
 		take_attestation(hosts, host, body);
 	}
@@ -397,15 +417,19 @@ static void note_renewal(struct blx__hosts *hosts, struct blx__host_kept *host,
 	const struct body *body, const struct standing *standing)
 {
 	uint64_t now = blx__leader_time_ns(hosts->group);
+	uint64_t lease_ns = (uint64_t)standing->lease_ms * BLX__NS_PER_MS;
 
 	INVARIANT(host->kept_ns <= now);
-	if (body->is_after_lapse ||
-		(host->kept_ns != 0 &&
-			now - host->kept_ns >= (uint64_t)standing->lease_ms * BLX__NS_PER_MS)) {
+	if (body->is_after_lapse || (host->kept_ns != 0 && now - host->kept_ns >= lease_ns)) {
 		host->lapsed_ns = now;
 		hosts->has_news = true;
 	}
+	if (body->is_before_first && host->unused_ns == 0) {
+		host->unused_ns = now;
+	}
 	host->kept_ns = now;
+	host->lease_ns = lease_ns;
+	hosts->has_news = hosts->has_news || renews_in_vain(hosts, host);
 	host->waiting_boot = 0;
 }
 

@@ -50,8 +50,10 @@
 
 struct blx__host_kept {
 	char name[BLX_NAME_SIZE];
-	uint64_t kept_ns; /* when the last renewal arrived, in leader time; 0: none in this term */
+	uint64_t kept_ns;  /* when the last renewal arrived, in leader time; 0: none in this term */
+	uint64_t lease_ns; /* its length */
 	uint64_t lapsed_ns; /* when a renewal last showed an earlier lapse, likewise */
+	uint64_t unused_ns; /* since when the host has used none of its renewals, likewise */
 	unsigned taking;    /* transactions in flight that take something from the host */
 	uint64_t halted_in; /* the generation in which the host has reported; 0: none */
 	/* The lease that must expire before that report counts, in ms. 0: its boot has reported. */
@@ -76,6 +78,8 @@ struct blx__service_groups {
 #define BLX__KEEP_ONLY_STATUS 1
 /* In place of it, from cluster version 7 on: the host's last lease came after a lapse. */
 #define BLX__KEEP_AFTER_LAPSE 2
+/* Beside either, from version 7 on: no lease has taken effect in the host's present process. */
+#define BLX__KEEP_BEFORE_FIRST 4
 
 struct blx__hosts {
 	struct blx__group *group; /* borrowed */
@@ -101,8 +105,8 @@ uint64_t blx__hosts_kept_ns(struct blx__hosts *hosts, const char *name);
  * leader time. 0: not in this term. */
 uint64_t blx__hosts_lapsed_ns(struct blx__hosts *hosts, const char *name);
 
-/* Returns why the host has said lately that it cannot use a lease. NULL: it has not. The string is
- * borrowed until the next call for these hosts. */
+/* Returns why the host cannot use a lease, by what it has said lately. NULL: it has not said so.
+ * The string is borrowed until the next call for these hosts. */
 const char *blx__hosts_lease_fault(struct blx__hosts *hosts, const char *name);
 
 /* Returns what the host has attested to this leader. Call it from cluster version 6 on. */

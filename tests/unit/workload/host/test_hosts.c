@@ -390,6 +390,30 @@ Test(hosts, a_renewal_shows_a_lapse_by_its_time_or_by_its_flag, .init = begin, .
 	cr_assert_eq(blx__hosts_lapsed_ns(&world.hosts, "h"), 0);
 }
 
+/* As of a member that crashes each time before its replica has caught up. */
+Test(hosts, first_renewals_for_a_whole_lease_are_a_fault, .init = begin, .fini = end)
+{
+	world.boot = 7;
+	for (unsigned round = 0; round < 2; round++) {
+		world.flags = BLX__KEEP_BEFORE_FIRST;
+		for (unsigned i = 0; i < 2; i++) {
+			cr_assert(asks("h"));
+			world.now_ns += 3 * BLX__NS_PER_S;
+			cr_assert_null(blx__hosts_lease_fault(&world.hosts, "h"));
+		}
+		cr_assert(asks("h"));
+		cr_assert_not_null(blx__hosts_lease_fault(&world.hosts, "h"));
+		world.now_ns += 5 * BLX__NS_PER_S;
+		cr_assert_null(blx__hosts_lease_fault(&world.hosts, "h"), "it is only silent now");
+		cr_assert(asks("h"));
+		cr_assert_not_null(blx__hosts_lease_fault(&world.hosts, "h"));
+
+		world.flags = BLX__KEEP_ONLY_STATUS;
+		(void)asks("h");
+		cr_assert_null(blx__hosts_lease_fault(&world.hosts, "h"), "one has taken effect");
+	}
+}
+
 Test(hosts, a_boot_that_no_record_can_name_is_malformed, .init = begin, .fini = end)
 {
 	world.boot = -1;
