@@ -74,7 +74,7 @@ foreach name : [
     'delivery', 'delivery-hosts', 'delivery-jobs', 'delivery-moves', 'delivery-restart', 'delivery-rollout',
     'delivery-slow',
     'delivery-former', 'delivery-former-moves', 'delivery-retry',
-    'probation', 'probation-wait', 'probation-all', 'probation-colocation', 'probation-copies',
+    'probation', 'probation-wait', 'probation-all', 'probation-colocation', 'probation-copies', 'probation-minimum',
     'probation-replicated', 'probation-failed-node', 'probation-two',
     'lease-fault', 'lease-fault-copies', 'lease-fault-shared',
     'movable', 'moved-from', 'moved-from-waiting', 'stay', 'stay-adopted', 'stay-changed', 'maintenance',

@@ -4,7 +4,8 @@
 
 #include "store/record/cluster/probation.h"
 
-/* A ready copy on a Healthy node serves its clients, so it stays until the next lapse. */
+/* A ready copy on a Healthy node serves its clients, so it stays until the next lapse. A shared one
+ * runs during a lapse, too, so the minimum protects it. */
 static bool must_leave(const struct blx__copies *copies, const struct blx__copy *copy)
 {
 	const struct blx__plan_node *node;
@@ -15,7 +16,8 @@ static bool must_leave(const struct blx__copies *copies, const struct blx__copy 
 	}
 	node = &copies->model->nodes[copy->node];
 	return blx__is_flapping(node->probation) &&
-	       (!copy->is_ready || node->health != BLX_HEALTH_HEALTHY);
+	       (!copy->is_ready || node->health != BLX_HEALTH_HEALTHY) &&
+	       (!copy->service->shared || blx__copies_can_spare(copies, copy, copies->minimum));
 }
 
 void blx__flapping_leave(struct blx__copies *copies)
@@ -34,6 +36,7 @@ void blx__flapping_leave(struct blx__copies *copies)
 			return;
 		}
 		blx__copies_choose(copies, copy);
-		copy->is_ready = false; /* whatever its record says, it counts for no minimum */
+		/* The guard has stopped an exclusive one, whatever its record says. */
+		copy->is_ready = copy->is_ready && copy->service->shared;
 	}
 }
