@@ -125,6 +125,21 @@ case_loss_leader() {
 }
 has_other_leader() { status_is n2 leader n2 || status_is n2 leader n3; }
 
+# The connections outlast the outage. The next leader must not take their stalls for loss.
+case_outage() {
+	local handovers
+	handovers=$(count_handovers)
+	for _ in 1 2; do
+		for i in 1 2 3; do in_host "$i" nft add rule ip faults in iif eth0 drop; done
+		hold_s=4 holds "" 100
+		for i in 1 2 3; do in_host "$i" nft flush chain ip faults in; done
+		until_true 30 on n1 kv put /k v
+		hold_s=35 holds "" 100 # until the losses of this outage are forgotten
+	done
+	[ "$(count_handovers)" = "$handovers" ] || fail "a leader has handed over after the outage"
+}
+count_handovers() { cat "$dir"/n?.log | grep -c "because its links" || true; }
+
 # No large message is sent, and the probes do the connection no harm. The doctor's advice works.
 case_hole_idle() {
 	local lost ping
@@ -184,7 +199,7 @@ case_load() {
 	[ "$(status n1 counters.proposals)" -gt 1000 ] || fail "there was no load"
 }
 
-[ $# != 0 ] || set -- load paused cut hole_idle hole_busy loss_5 loss_10 loss_30 loss_leader
+[ $# != 0 ] || set -- load paused cut outage hole_idle hole_busy loss_5 loss_10 loss_30 loss_leader
 until_true 60 lead
 for one in "$@"; do
 	echo "--- $one"

@@ -21,6 +21,9 @@
 /* A member that has died looks connected to the others, until their pings have gone unanswered. */
 #define LINK_KNOWN_NS (5 * BLX__NS_PER_MS * BLX__CONN_PING_MS)
 
+/* A cut looks like loss for a moment after its end, so links count only by this leader's term. */
+#define LOSS_KNOWN_NS (BLX__LOSS_STREAK_MIN * BLX__LOSS_SAMPLE_NS)
+
 struct candidacy {
 	const struct blx__node *node; /* borrowed */
 	struct blx__group *group;     /* borrowed */
@@ -160,7 +163,12 @@ static void replica_step_down(struct blx__node *node, struct blx__replica *repli
 			: disk.is_slow ? "its disk is slow"
 				       : "it reaches no majority that can store entries");
 	}
-	if (group == node->group && needs_lossy_links(node, group)) {
+	if (replica->led_term != blx__group_term(group)) {
+		replica->led_term = blx__group_term(group);
+		replica->led_ns = blx__group_now_ns(group);
+	}
+	if (group == node->group && blx__group_now_ns(group) - replica->led_ns >= LOSS_KNOWN_NS &&
+		needs_lossy_links(node, group)) {
 		hand_over(node, replica, voter_helps_without_loss,
 			"its links to the other voters lose packets");
 	}

@@ -2,9 +2,9 @@
 #include "cluster/shard/leading.h"
 
 #include "cluster/group/io/disk.h"
-#include "cluster/net/quality.h"
 #include "cluster/group/io/disk_monitor.h"
 #include "cluster/group/membership/changes.h"
+#include "cluster/net/quality.h"
 #include "cluster/shard/replica.h"
 #include "cluster/shard/scheduling.h"
 #include "core/base/log.h"

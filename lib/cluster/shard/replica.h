@@ -59,7 +59,10 @@ struct blx__replica {
 		BLX__CONFIRM_ENDED
 	} confirm; /* shard/run.c */
 
-	uint64_t step_down_ns; /* the earliest time for the next transfer of member/step_down.c */
+	/* member/step_down.c */
+	uint64_t step_down_ns; /* the earliest time for the next transfer */
+	uint64_t led_term;     /* the last term that this member has led, and since when */
+	uint64_t led_ns;
 
 	/* shard/beat.c */
 	uint64_t last_seen;  /* index of the last entry at the last tick */
