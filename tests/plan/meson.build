@@ -35,7 +35,7 @@ foreach name : [
     'check', 'check-migration', 'check-restart', 'order',
     'colocation', 'colocation-failover', 'colocation-leave', 'colocation-migration',
     'colocation-join', 'colocation-reassign', 'colocation-rollback', 'colocation-silent-target', 'colocation-lost-home',
-    'colocation-left-behind',
+    'colocation-left-behind', 'colocation-left-later',
     'contradiction', 'crash', 'drain', 'drain-broken-target', 'drain-nowhere-to-go',
     'drain-outcome', 'drain-taken-back', 'drain-target',
     'failover', 'fence-time', 'sharded-fence-time',

@@ -292,7 +292,10 @@ static void place_all(const struct blx__scene *scene, struct needs *needs, struc
 		struct need need = take_first(needs);
 		enum blx__placed outcome;
 
-		INVARIANT(!need.service->notes->moved); /* one move of a service at a time */
+		if (need.service->notes->moved) { /* one move of a service at a time */
+			INVARIANT(blx__scene_is_colocated(scene, need.service));
+			continue;
+		}
 		outcome = give(scene, need.service, moves, need.from, need.avoid);
 
 		if (outcome == BLX__PLACED_GIVEN) {
