@@ -246,7 +246,8 @@ enum sim_excuse sim_truth_judge(struct sim_availability *judge, const struct sim
 			       ? judge_attested(judge, claim, quorum, since)
 			       : judge_ready(judge, claim, since, 0);
 	}
-	if (quorum != NULL) { /* the host may not know yet that it has the service */
+	/* The host may not know yet that it has the service. */
+	if (quorum != NULL && judge->conditions.hosts[claim->host->number].has_sound_member) {
 		sim_restart_at(&since, quorum->lagged_ns[claim->host->number],
 			SIM_EXCUSE_HOST_LAGS_IN_GROUP);
 	}
