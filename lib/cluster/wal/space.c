@@ -42,10 +42,14 @@ static bool has_plenty(const struct blx__wal *wal)
 	return wal->free_bytes > FREE_MARGIN + 4 * wal->segment_max;
 }
 
+/* Returns whether the oldest segment will be the next one. */
+static bool recycles(const struct blx__wal *wal)
+{
+	return wal->reserved == 0 && wal->oldest < wal->needed && !wal->stuck;
+}
+
 void blx__wal_space_count(struct blx__wal *wal)
 {
-	bool recycles = wal->oldest < wal->needed && !wal->stuck;
-
 	/* The reserved part follows the usual size, so that size is one that the log has. */
 	wal->keeper.segment_size = within_max(
 		wal, larger(wal->keeper.segment_size,
@@ -56,7 +60,8 @@ void blx__wal_space_count(struct blx__wal *wal)
 		INVARIANT(blx__wal_extents_last(&wal->extents) <= wal->live_before);
 		wal->live_before -= blx__wal_extents_last(&wal->extents);
 	}
-	wal->full = wal->blocked && wal->reserved == 0 && !recycles;
+	/* A recycled early segment that cannot grow may be smaller than the reserved part. */
+	wal->full = wal->blocked && wal->reserved < wal->keeper.segment_size && !recycles(wal);
 }
 
 void blx__wal_space_take(struct blx__wal *wal, size_t size, bool change)
@@ -329,8 +334,8 @@ int blx__wal_admit(struct blx__wal *wal, size_t n, size_t bytes, enum blx__wal_t
 	if (wal->full || (wal->too_large != 0 && whole >= wal->too_large)) {
 		return BLX_ENOSPC;
 	}
-	if (wal->oldest < wal->needed && whole + wal->pending_size <= recycled_size(wal)) {
-		return 0; /* a segment that is no longer needed will be recycled */
+	if (recycles(wal) && whole + wal->pending_size <= recycled_size(wal)) {
+		return 0;
 	}
 	if (wal->free_bytes > FREE_MARGIN + 4 * (whole + wal->segment_max)) {
 		return 0;

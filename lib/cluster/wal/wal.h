@@ -150,7 +150,7 @@ int blx__wal_admit(struct blx__wal *wal, size_t n, size_t bytes, enum blx__wal_t
  * free space. */
 uint64_t blx__wal_reserve(const struct blx__wal *wal);
 
-/* Returns BLX_ENOSPC if no next segment can be made; error says what is missing. */
+/* Returns BLX_ENOSPC if no next segment of the usual size can be made; error says why. */
 int blx__wal_space(const struct blx__wal *wal, blx_error *error);
 
 /* Tells the log how much space the disk has free, if the caller has just measured it. */

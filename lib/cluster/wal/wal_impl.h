@@ -67,7 +67,7 @@ struct blx__wal {
 	bool blocked;                    /* the recycler found the disk full, and waits */
 	bool stuck;                      /* the disk is too full even for recycling */
 	size_t too_large;                /* size of the segment that could not be made */
-	bool full;                       /* blocked, and there is no next segment */
+	bool full;                       /* blocked, and no next segment has the usual size */
 	bool full_told;
 	bool is_starved; /* the first request has waited for space, and is not written yet */
 	blx_error full_error;

@@ -336,6 +336,46 @@ Test(space, a_new_log_keeps_space_for_deletes_on_a_disk_that_fills_at_once,
 	world_close(world);
 }
 
+/* Leaves the log's first, small segment as the next one, behind one of the full size. */
+static void recycle_an_early_segment_on_a_full_disk(void)
+{
+	blx__wal_set_free(world->wal, KIB(100 * 1024));
+	fake_run(&world->fake);
+	fill_disk();
+	world_append(world, 0, 1, KIB(200));
+	fake_run(&world->fake);
+	world_append(world, 0, 1, 100);
+	world_snapshot(world, 0, 2, 2);
+	fake_run(&world->fake);
+	cr_assert_eq(world_stats(world).segments_recycled, 1);
+	cr_assert_eq(world_stats(world).disk_bytes, KIB(1024 + 128));
+}
+
+/* BLX_EBUSY for ever would leave a follower behind, and nobody would say why. */
+Test(space, an_early_segment_that_cannot_grow_does_not_hide_a_full_disk,
+	.init = begin_with_large_segments, .fini = end)
+{
+	recycle_an_early_segment_on_a_full_disk();
+	cr_assert(world->full);
+	while (admit(KIB(200)) == 0) {
+		world_append(world, 0, 1, KIB(200));
+		fake_run(&world->fake);
+	}
+	for (unsigned i = 0; i < 3; i++) {
+		cr_assert_eq(admit(KIB(200)), BLX_ENOSPC);
+		fake_advance_ms(&world->fake, BLX__WAL_SPACE_MS);
+		fake_run(&world->fake);
+	}
+	cr_assert_eq(world->fulls, 1);
+
+	world->fake.disk.capacity += KIB(1024);
+	fake_advance_ms(&world->fake, BLX__WAL_SPACE_MS);
+	fake_run(&world->fake);
+	cr_assert_not(world->full);
+	cr_assert_eq(admit(KIB(200)), 0);
+	world_close(world);
+}
+
 Test(space, it_takes_no_more_than_its_limit_while_it_is_compacted, .init = begin, .fini = end)
 {
 	uint64_t limit = 8 * world->segment_size;
@@ -468,4 +508,52 @@ Test(space, a_crash_at_any_call_on_a_disk_that_fills_and_empties_loses_nothing)
 		end();
 	}
 	cr_assert_gt(fulls, 100);
+}
+
+/* Returns the answer after some attempts: the reserved part grows with the segment that is made. */
+static int admit_in_the_end(size_t len)
+{
+	int rv = admit(len);
+
+	for (unsigned i = 0; i < 8 && rv == BLX_EBUSY; i++) {
+		fake_advance_ms(&world->fake, BLX__WAL_SPACE_MS);
+		fake_run(&world->fake);
+		rv = admit(len);
+	}
+	return rv;
+}
+
+Test(space, a_growing_log_on_a_small_disk_admits_or_refuses_each_entry)
+{
+	unsigned refusals = 0;
+
+	for (unsigned seed = 1; seed <= 40; seed++) {
+		struct blx__rng rng;
+
+		begin_with_large_segments();
+		blx__rng_init(&rng, seed);
+		blx__wal_set_free(world->wal, KIB(1024) << blx__rng_below(&rng, 10));
+		for (unsigned i = 0; i < 20; i++) {
+			size_t len = KIB(1 + blx__rng_below(&rng, 400));
+			uint64_t room = KIB(blx__rng_below(&rng, 1200));
+			uint64_t last = world->state[0].next;
+			int rv;
+
+			fake_run(&world->fake);
+			world->fake.disk.capacity = fake_used(&world->fake) + room;
+			blx__wal_set_free(world->wal, room);
+			rv = admit_in_the_end(len);
+			cr_assert_neq(rv, BLX_EBUSY, "seed %u, entry %u", seed, i);
+			refusals += rv == BLX_ENOSPC;
+			if (rv == 0) {
+				world_append(world, 0, 1, len);
+				world_snapshot(world, 0, last, last);
+				fake_run(&world->fake);
+				cr_assert_eq(world->acked, world->count, "seed %u", seed);
+			}
+		}
+		world_close(world);
+		end();
+	}
+	cr_assert_gt(refusals, 20);
 }
