@@ -150,7 +150,8 @@ lacks_link() {
 	until_true 30 b svc migrate app1 --to n1 --wait
 }
 
-fill_disk() { # until the log has used up the space that it has reserved
+fill_disk() { # until the log has used up the space that it has reserved; takes what the member frees
+	host_in 3 dd if=/dev/zero of=/var/disk/fill bs=64k oflag=append conv=notrunc 2>/dev/null || true
 	head -c 500000 /dev/zero | tr '\0' x | b kv put /pad
 	node_is 3 '.lease_fault == "its disk is full"'
 }
@@ -180,7 +181,6 @@ lacks_lease() {
 	expect 0 "Running on n3" b svc start app1 --node n3 --wait
 	expect 0 "Running on n3" b svc start app4 --wait
 	before=$(pid_of_unit 3 app4)
-	host_in 3 dd if=/dev/zero of=/var/disk/fill bs=64k 2>/dev/null || true
 	until_true 90 fill_disk
 	expect 0 "no lease: its disk is full" b node ls
 	expect_soon 1 ": its disk is full" b doctor
