@@ -94,6 +94,7 @@ static int decide(struct blx__verdict_reader *reader, struct blx__service_facts 
 		flags | reader->flags | (has_lapsed ? BLX_VERDICT_LEASE_EXPIRED : 0));
 
 	words.node = node;
+	words.is_missing = node_facts.condition == BLX__NODE_MISSING;
 	blx__verdict_explain(cause, facts, &words, ret_cause);
 	reader->is_starting =
 		blx__verdict_for(cause, facts, BLX_VERDICT_ALLOW_START) != blx__verdict_of(cause);

@@ -66,7 +66,7 @@ static int explain(const blx_record *service, const blx_record *node, enum blx__
 			words.host[0] != '\0' ? words.host : blx_record_text(service, "seen_node");
 	}
 	if (node != NULL &&
-		(cause == BLX__BECAUSE_STOPPING ||
+		(cause == BLX__BECAUSE_STOPPING || node->node_facts.condition > BLX__NODE_SOUND ||
 			(cause >= BLX__BECAUSE_NODE_DOUBTED && cause != BLX__BECAUSE_OUTDATED))) {
 		host = blx__calloc(1, sizeof *host);
 		if (host == NULL || blx__record_unwrap(node, BLX_RECORD_HOST, host, NULL) != 0) {

@@ -303,12 +303,19 @@ static enum blx__verdict_cause cause_of_reported(
 		       : BLX__BECAUSE_NODE_DOUBTED;
 }
 
+static bool is_step_of_owner(enum blx__verdict_cause cause)
+{
+	return cause >= BLX__BECAUSE_FETCHING && cause <= BLX__BECAUSE_UNCHECKED;
+}
+
 /* What an unhealthy node reported last is not the current cause. A missing attestation is no such
- * fault, because it may be about another service. */
+ * fault, because it may be about another service. A node without a record gets no lease, so it
+ * takes no step that is pending. */
 static enum blx__verdict_cause cause_of_unreported(
 	struct blx__service_facts service, struct blx__node_facts node, bool has_expired)
 {
-	bool is_unfit = node.condition > BLX__NODE_UNCONFIRMED;
+	bool is_unfit = node.condition > BLX__NODE_UNCONFIRMED ||
+			(node.condition == BLX__NODE_MISSING && is_step_of_owner(service.cause));
 
 	if (service.needs_lease && has_expired) {
 		return is_unfit ? BLX__BECAUSE_NODE_UNFIT : BLX__BECAUSE_LEASE_EXPIRED;
@@ -403,15 +410,17 @@ static void append_trouble(
 }
 
 static void append_node(char to[BLX_CAUSE_SIZE], enum blx__verdict_cause cause,
-	struct blx__service_facts service, const struct blx__host *node)
+	struct blx__service_facts service, const struct blx__verdict_words *words)
 {
 	static const char missing[] = "has no record in this replica";
 	static const char replaced[] = "now belongs to another member";
 	static const char unclaimed[] = "has a record that its member has not written";
 	static const char fenced[] = "was fenced, and has not got the service's address back";
+	const struct blx__host *node = words->node;
 	struct blx__node_facts facts = blx__node_facts_of(node);
 
-	if (node == NULL && cause == BLX__BECAUSE_NODE_DOUBTED) {
+	if ((node == NULL && cause == BLX__BECAUSE_NODE_DOUBTED) ||
+		(words->is_missing && cause == BLX__BECAUSE_NODE_UNFIT)) {
 		append(to, " ", missing, strlen(missing));
 	} else if (cause == BLX__BECAUSE_NODE_UNFIT &&
 		   (node == NULL || is_replaced(service, facts))) {
@@ -437,6 +446,15 @@ static void append_fence(char to[BLX_CAUSE_SIZE], const char *host, const struct
 	append(to, "; ", fence, strlen(fence));
 }
 
+/* Such a host may not know yet that it has the service. */
+static void append_lag(char to[BLX_CAUSE_SIZE], const struct blx__host *node)
+{
+	char lag[64];
+
+	(void)snprintf(lag, sizeof lag, "its node lags in group %" PRId64, node->lagging_group);
+	append(to, "; ", lag, strlen(lag));
+}
+
 void blx__verdict_explain(enum blx__verdict_cause cause, struct blx__service_facts service,
 	const struct blx__verdict_words *words, char ret_cause[BLX_CAUSE_SIZE])
 {
@@ -459,7 +477,7 @@ void blx__verdict_explain(enum blx__verdict_cause cause, struct blx__service_fac
 		}
 	}
 	if (is_by_node) {
-		append_node(ret_cause, cause, service, words->node);
+		append_node(ret_cause, cause, service, words);
 	}
 	if (has_detail) {
 		append(ret_cause, "; ", words->detail, strlen(words->detail));
@@ -467,6 +485,9 @@ void blx__verdict_explain(enum blx__verdict_cause cause, struct blx__service_fac
 	if (cause == BLX__BECAUSE_STOPPING && service.has_host && service.needs_lease &&
 		blx__node_condition_of(words->node) >= BLX__NODE_UNHEALTHY) {
 		append_fence(ret_cause, host, words->node);
+	}
+	if (is_step_of_owner(cause) && words->node != NULL && words->node->lagging_group != 0) {
+		append_lag(ret_cause, words->node);
 	}
 	blx__text_cut_whole(ret_cause);
 	POST((ret_cause[0] == '\0') == (cause == BLX__BECAUSE_READY));

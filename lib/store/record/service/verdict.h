@@ -32,7 +32,8 @@ enum blx__verdict_cause {
 	BLX__BECAUSE_MIGRATING,
 	BLX__BECAUSE_LEAVING,
 	BLX__BECAUSE_UNPLACED,
-	BLX__BECAUSE_FETCHING,
+	BLX__BECAUSE_FETCHING, /* from here to BLX__BECAUSE_UNCHECKED: the owner has the next step
+				*/
 	BLX__BECAUSE_STARTING,
 	BLX__BECAUSE_RESTARTING,
 	BLX__BECAUSE_UNCHECKED,
@@ -104,6 +105,7 @@ struct blx__verdict_words {
 	const char *host;             /* blx__service_host() */
 	const char *detail;           /* of the service or VM */
 	const struct blx__host *node; /* NULL: not known */
+	bool is_missing;              /* the node has no record */
 };
 
 /* Words a cause for people. The string is empty only for BLX__BECAUSE_READY. */

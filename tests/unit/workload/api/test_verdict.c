@@ -2,6 +2,7 @@
 /* The verdict on a service. tests/live/verdict.sh puts such cases to all that shows it. */
 #include "store/record/service/verdict.h"
 
+#include "ops/base/verdicts.h"
 #include "store/record/table/fields.h"
 #include "support/quoted.h"
 #include "support/test.h"
@@ -99,7 +100,7 @@ static const struct {
 	{"{" RUNS "}", "{'unconfirmed':true}", 0, BLX_VERDICT_UNCONFIRMED,
 		"its node n1 does not confirm its reports: it may not have reported a failure"},
 	{"{" FAILED ",'restart':1}", "{'lagging_group':3}", 0, BLX_VERDICT_PENDING,
-		"n1 is restarting it"},
+		"n1 is restarting it; its node lags in group 3"},
 	{"{" RUNS "}", "{'lagging_group':3,'health':'Degraded'}", 0, BLX_VERDICT_UNCONFIRMED,
 		"its node n1 is Degraded: the leader does not hear it"},
 	{"{" RUNS "}", "{'status':'Failed','evicted':true}", 0, BLX_VERDICT_UNCONFIRMED,
@@ -184,6 +185,38 @@ Test(verdict, a_report_is_not_ready_without_the_record_of_its_node)
 	blx__verdict_explain(cause, facts, &(struct blx__verdict_words){"n1", ""}, text);
 	cr_assert_eq(blx__verdict_of(cause), BLX_VERDICT_UNCONFIRMED);
 	cr_assert_str_eq(text, "its node n1 has no record in this replica");
+}
+
+Test(verdict, a_start_is_not_pending_on_a_node_without_a_record)
+{
+	static struct blx__service service;
+	struct blx__verdict_words words = {.host = "n1", .detail = "", .is_missing = true};
+	struct blx__service_facts facts;
+	enum blx__verdict_cause cause;
+	char text[BLX_CAUSE_SIZE];
+	blx_record *record;
+
+	decode(BLX_RECORD_SERVICE, "{" OWNED ",'state':'Starting'}", &service, &record);
+	blx_record_free(record);
+	facts = blx__service_facts_of(&service);
+	cause = blx__verdict_decide(facts, (struct blx__node_facts){0}, 0);
+	blx__verdict_explain(cause, facts, &words, text);
+	cr_assert_eq(blx__verdict_of(cause), BLX_VERDICT_DOWN);
+	cr_assert_str_eq(text, "its node n1 has no record in this replica");
+}
+
+Test(verdict, a_list_shows_no_start_on_a_node_without_a_record)
+{
+	static struct blx__service service;
+	struct verdicts verdicts = {.indexes = json_pack("{sn}", "n1")};
+	char text[BLX_CAUSE_SIZE];
+	blx_record *record;
+
+	decode(BLX_RECORD_SERVICE, "{" OWNED ",'state':'Starting'}", &service, &record);
+	cr_assert_eq(blx__verdicts_of_record(&verdicts, record, 0, text), BLX_VERDICT_DOWN);
+	cr_assert_str_eq(text, NO_LEASE);
+	blx__verdicts_finish(&verdicts);
+	blx_record_free(record);
 }
 
 Test(verdict, the_public_call_refuses_other_records_and_unknown_flags)
