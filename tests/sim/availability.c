@@ -310,6 +310,24 @@ static void note_staleness(struct sim_availability *judge, const struct sim_memb
 	}
 }
 
+/* As a client reads it, which does not ignore a node without a record. */
+static int verdict_of(const struct sim_claim *claim, char ret_cause[BLX_CAUSE_SIZE])
+{
+	struct blx__service_facts facts = blx__service_facts_of(claim->service);
+	struct blx__node_facts node = blx__node_facts_of(claim->node);
+	struct blx__verdict_words words = {.host = blx__service_host(claim->service),
+		.detail = claim->service->detail,
+		.node = claim->node,
+		.is_missing = claim->node == NULL};
+	enum blx__verdict_cause cause;
+
+	node.condition = words.is_missing ? BLX__NODE_MISSING : node.condition;
+	cause = blx__verdict_decide(
+		facts, node, claim->has_outdated_group ? BLX_VERDICT_OUTDATED : 0);
+	blx__verdict_explain(cause, facts, &words, ret_cause);
+	return blx__verdict_of(cause);
+}
+
 static void claim_judge(struct sim_availability *judge, const struct sim_member *member,
 	const struct blx__tree *tree, const struct blx__item *item, unsigned as)
 {
@@ -339,8 +357,7 @@ static void claim_judge(struct sim_availability *judge, const struct sim_member 
 	}
 	claim.has_outdated_group =
 		(as & AS_REPLICA) != 0 && sim_has_outdated_group(member, name, item);
-	claim.verdict = blx__service_verdict(
-		service, claim.node, claim.has_outdated_group ? BLX_VERDICT_OUTDATED : 0, cause);
+	claim.verdict = verdict_of(&claim, cause);
 	if ((as & AS_NEWEST) != 0) {
 		claim_judge_as_newest(judge, &claim);
 	} else if (judge->records != NULL) {
