@@ -273,8 +273,15 @@ static const char *obstacle_of(const struct blx__shutdown *shutdown,
 	return NULL;
 }
 
-/* Once the record says shutting_down, the node gets no further service. The agent does not know a
- * sharded service yet while its record is in doubt. */
+/* A replica that lags may lack that a service was given to this host, or has left maintenance. */
+static bool knows_its_services(const struct blx__agent *agent)
+{
+	return !agent->shards.has_doubts &&
+	       (!agent->shards.is_sharded || agent->ops->is_current == NULL ||
+		       agent->ops->is_current(agent->data));
+}
+
+/* Once the record says shutting_down, the node gets no further service. */
 static bool is_handing_over(
 	struct blx__shutdown *shutdown, const struct blx__shutdown_view *view, uint64_t now)
 {
@@ -289,7 +296,7 @@ static bool is_handing_over(
 	}
 	return obstacle == NULL &&
 	       (awaited.has_any || view->announced_at == 0 ||
-		       agent->revision < view->announced_at || agent->shards.has_doubts);
+		       agent->revision < view->announced_at || !knows_its_services(agent));
 }
 
 static bool is_vote_needed(
