@@ -18,8 +18,7 @@
  *	2T	the host is reset, unless the note is gone
  *
  * A delayed manager may still spawn a command in the group. The group stays frozen, but systemd 252
- * thaws it with each job of the unit. So each process that arrives there also causes a scan at
- *once.
+ * thaws it with each job of the unit. So each process that arrives there causes an immediate scan.
  */
 #ifndef BLX_SYS_GUARD_COUNTDOWN_H
 #define BLX_SYS_GUARD_COUNTDOWN_H
