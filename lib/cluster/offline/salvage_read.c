@@ -24,7 +24,8 @@ struct reading {
 	unsigned group;
 	const struct blx__scavenged_group *log; /* borrowed */
 	struct blx__io_snapshot_meta meta;      /* borrowed from log */
-	struct blx__manifest manifest;          /* of the recorded snapshot; index 0: none */
+	struct blx__manifest manifest;          /* of the recorded snapshot; size 0: none */
+	bool has_file;                          /* the machine was restored from a snapshot */
 	uint32_t crc;                           /* of the file that was read last */
 	struct blx__machine *machine;           /* owned */
 	size_t at;                              /* the next entry of log */
@@ -70,6 +71,7 @@ static int restore_file(struct reading *reading, const char *dir,
 	}
 	rv = is_own_file(reading, entry, &info) ? blx__machine_restore(reading->machine, image)
 						: BLX_ECORRUPT;
+	reading->has_file = rv == 0;
 	reading->crc = info.crc;
 	blx__snapshot_info_finish(&info);
 	blx__image_unref(image);
@@ -105,19 +107,20 @@ static int load_snapshot(struct reading *reading, struct blx__salvage *salvage, 
 {
 	uint64_t recorded = reading->log->known.snapshot_index;
 	uint64_t index;
+	bool is_recorded;
 	int rv = restore_newest(reading, error);
 
 	if (rv != 0) {
 		return rv;
 	}
-	/* The record's index may be above that of its file, because raft has entries of its own. */
+	/* The record's index may be above that of its file, because raft has entries of its own. A
+	 * file from before the first command has index 0. */
 	index = blx__machine_inside(reading->machine).meta->index;
-	salvage->snapshot_index = index != 0 && index == reading->manifest.index && recorded > index
-					  ? recorded
-					  : index;
+	is_recorded = reading->has_file && reading->manifest.size != 0 &&
+		      index == reading->manifest.index;
+	salvage->snapshot_index = is_recorded && recorded > index ? recorded : index;
 	salvage->damaged_index = salvage->snapshot_index < recorded ? recorded : 0;
-	salvage->is_altered = index != 0 && index == reading->manifest.index &&
-			      reading->crc != reading->manifest.crc;
+	salvage->is_altered = is_recorded && reading->crc != reading->manifest.crc;
 	if (salvage->last_index < salvage->snapshot_index) {
 		salvage->last_index = salvage->snapshot_index;
 	}

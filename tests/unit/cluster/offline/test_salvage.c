@@ -208,6 +208,45 @@ Test(salvage, a_snapshot_after_an_election_ends_at_the_barrier, .init = begin, .
 	blx__salvage_finish(&salvage);
 }
 
+/* A new group may take a snapshot before it has applied a command. */
+Test(salvage, a_snapshot_without_a_command_is_intact, .init = begin, .fini = end)
+{
+	char path[256];
+	struct blx__snapshot_write_opts opts = {
+		.ctl = {.files = dirs.env.files}, .path = path, .product = "test"};
+	char name[BLX__SNAPSHOT_NAME_SIZE];
+	struct blx__snapshot_info info;
+	struct blx__identity identity;
+	struct blx__machine *machine;
+	struct blx__wal_state state;
+	struct blx__salvage salvage;
+	struct blx__image *empty;
+	struct blx__wal *wal;
+
+	log_fill(2);
+	cr_assert_eq(blx__identity_read(dirs.env.files, dir, &identity, &error), 0);
+	cr_assert_eq(blx__machine_create(identity.cluster_id, &machine), 0);
+	opts.image = empty = blx__machine_pin(machine);
+	blx__snapshot_name(0, 0, name);
+	(void)snprintf(path, sizeof path, "%s/snapshots/%s", dir, name);
+	cr_assert_eq(blx__snapshot_write(&opts, &info, &error), 0, "%s", error.message);
+	wal = wal_open();
+	cr_assert_eq(blx__wal_state_take(wal, 0, &state), 0);
+	snapshot_record(wal, &info, &state.entries[0], &state.entries[1]);
+	blx__wal_state_finish(&state);
+	blx__wal_close_sync(wal);
+	blx__snapshot_info_finish(&info);
+	blx__image_unref(empty);
+	blx__machine_destroy(machine);
+
+	read_back(&salvage);
+	cr_assert_eq(salvage.snapshot_index, 2);
+	cr_assert_eq(salvage.damaged_index, 0);
+	cr_assert_eq(blx__image_meta(salvage.image)->index, 4);
+	cr_assert_eq(blx__image_items(salvage.image), 2);
+	blx__salvage_finish(&salvage);
+}
+
 Test(salvage, an_older_file_does_not_pass_for_a_lost_snapshot, .init = begin, .fini = end)
 {
 	struct blx__snapshot_info lost = {.meta = {.index = 8, .term = 3}, .size = 4096};
