@@ -5,8 +5,8 @@
  *
  * The member with the larger id dials at once; ids grow, so it is the newer one. The other
  * member dials too if no connection arrives for a while, because a member that has just
- * joined does not know the others yet. If both have dialed, the connection of the larger id
- * is kept.
+ * joined does not know the others yet. A member that starts waits only for a moment. If both have
+ * dialed, the connection of the larger id is kept.
  *
  * A lost connection is made again at once. If the other process has ended, its host refuses the
  * connection, and this member knows that in milliseconds.
