@@ -182,8 +182,12 @@ void sim_harm_poll(struct sim_availability *judge)
 	}
 }
 
+/* The restart after the end of an outdated guest may come just after that of systemd. */
 static enum sim_excuse excuse_restart(struct sim_availability *judge, const struct sim_unit *unit)
 {
+	if (unit->discarded_ns != 0 && is_recent(judge, unit->discarded_ns, SIM_REPORT_NS)) {
+		return SIM_EXCUSE_MIGRATION;
+	}
 	if (unit->probe_failed_ns < unit->began_ns) {
 		return SIM_JUDGED;
 	}

@@ -236,6 +236,7 @@ struct sim_unit {
 	bool is_shared;        /* the note of units/unit_found.c, from a start until a stop */
 	uint64_t given_epoch;  /* of the last start that a member has asked for */
 	uint64_t probe_failed_ns; /* when a probe last failed */
+	uint64_t discarded_ns;    /* when its outdated guest was last ended; 0: never */
 	unsigned lacks;           /* enum blx__unit_lack, but for the carrier */
 	bool is_missing;          /* the host has no such unit */
 	bool is_forbidden;        /* by the host's own list */

@@ -110,6 +110,7 @@ static int wake(struct order *order)
 	} else if (process->state == SIM_PROCESS_RECEIVED ||
 		   process->state == SIM_PROCESS_INCOMING) {
 		sim_process_exit(site);
+		site->unit->discarded_ns = sim_manager_world(site->unit->manager)->now_ns;
 		order->result.discarded = true;
 		vms_of(order)->counters.discarded++;
 	} else if (process->role == SIM_ROLE_SENDING) {
