@@ -27,15 +27,11 @@ static uint32_t patience_ms(const struct peer *peer)
 	return peers->opts.identity->id < peer->id ? peers->redial_max_ms * 2 / 5 : 0;
 }
 
-static bool is_starting(const struct blx__peers *peers)
-{
-	return peers->opts.cbs->is_starting != NULL &&
-	       peers->opts.cbs->is_starting(peers->opts.data);
-}
-
 void blx__peers_own_hello(const struct blx__peers *peers, struct blx__hello *ret_hello)
 {
 	const struct blx__identity *identity = peers->opts.identity;
+	bool is_starting = peers->opts.cbs->is_starting != NULL &&
+			   peers->opts.cbs->is_starting(peers->opts.data);
 
 	*ret_hello = (struct blx__hello){.major = BLX__HELLO_MAJOR,
 		.minor = BLX__HELLO_MINOR,
@@ -44,7 +40,7 @@ void blx__peers_own_hello(const struct blx__peers *peers, struct blx__hello *ret
 		.instance = identity->instance,
 		.incarnation = peers->opts.incarnation,
 		.format = blx__format(),
-		.features = BLX__FEATURE_SEEN | (is_starting(peers) ? BLX__FEATURE_STARTING : 0) |
+		.features = BLX__FEATURE_SEEN | (is_starting ? BLX__FEATURE_STARTING : 0) |
 			    (peers->opts.lacks_scheduler ? BLX__FEATURE_NO_SCHEDULER : 0) |
 			    (peers->opts.env->net->has_key ? BLX__FEATURE_ENCRYPTS : 0),
 		.time_ms = peers->opts.cbs->time_ms(peers->opts.data)};
@@ -446,10 +442,12 @@ void blx__peer_farewell(struct peer *peer)
 
 void blx__peer_dial_first(struct peer *peer)
 {
+	const struct blx__known *known = peer->peers->opts.known;
+	bool has_met = known != NULL && blx__known_instance(known, peer->id) != 0;
 	uint32_t delay_ms = patience_ms(peer);
 
-	/* The dials of the others have become rare while this member was down. */
-	dial_later(peer, delay_ms > 0 && is_starting(peer->peers) ? PATIENCE_LOST_MS : delay_ms);
+	/* The dials of the other have become rare while this member was down. */
+	dial_later(peer, delay_ms > 0 && has_met ? PATIENCE_LOST_MS : delay_ms);
 }
 
 void blx__peer_adopt(struct peer *peer, struct blx__conn *conn, const struct blx__hello *hello)

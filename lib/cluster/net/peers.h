@@ -5,7 +5,7 @@
  *
  * The member with the larger id dials at once; ids grow, so it is the newer one. The other
  * member dials too if no connection arrives for a while, because a member that has just
- * joined does not know the others yet. A member that starts waits only for a moment. If both have
+ * joined does not know the others yet. After a restart it waits only for a moment. If both have
  * dialed, the connection of the larger id is kept.
  *
  * A lost connection is made again at once. If the other process has ended, its host refuses the

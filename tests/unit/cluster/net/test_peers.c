@@ -90,22 +90,6 @@ PEERS_TEST(when_both_dial_at_once_the_connection_of_the_larger_id_stays)
 	cr_assert_eq(members[2].raft_frames, 1);
 }
 
-PEERS_TEST(a_member_that_starts_does_not_wait_for_the_slow_dials_of_the_others)
-{
-	configure_all();
-	settle();
-	for (unsigned round = 0; round < 10; round++) {
-		stop(1);
-		settle();
-		members[1].is_starting = true;
-		start(1);
-		configure(members[1].peers, &conf);
-		pipe_net_pass(&net, 30);
-
-		cr_assert(connected(1, 2) && connected(1, 3), "round %u", round);
-	}
-}
-
 PEERS_TEST(lost_connection_is_told_and_made_anew)
 {
 	configure_all();

@@ -62,6 +62,21 @@ static int offer_second(uint64_t instance)
 
 #define KNOWN_TEST(name) Test(peers_known, name, .init = begin, .fini = end)
 
+KNOWN_TEST(a_restarted_member_does_not_wait_for_the_slow_dials_of_the_other)
+{
+	start(2);
+	configure(members[2].peers, &two);
+	for (unsigned round = 0; round < 10; round++) {
+		stop(1);
+		settle();
+		restart(1);
+		configure(members[1].peers, &two);
+		pipe_net_pass(&net, 30);
+
+		cr_assert(connected(1, 2), "round %u", round);
+	}
+}
+
 KNOWN_TEST(third_does_not_take_a_new_directory_that_it_dials)
 {
 	join();

@@ -60,17 +60,11 @@ static bool is_lost(void *data)
 	return ((struct member *)data)->is_lost;
 }
 
-static bool is_starting(void *data)
-{
-	return ((struct member *)data)->is_starting;
-}
-
 const struct blx__peers_cbs trio_cbs = {.on_frame = on_frame,
 	.on_link = on_link,
 	.on_gone = on_gone,
 	.time_ms = time_ms,
-	.is_lost = is_lost,
-	.is_starting = is_starting};
+	.is_lost = is_lost};
 
 static void on_hello(struct blx__conn *conn, const struct blx__hello *hello, void *data)
 {

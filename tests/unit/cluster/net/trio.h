@@ -39,7 +39,6 @@ struct member {
 	blx_error refused;      /* whom it refused last, and why */
 	bool closed;
 	bool is_lost;      /* knows no leader */
-	bool is_starting;  /* has known none since its start */
 	bool allows_plain; /* from its next start on */
 	bool lacks_secret; /* likewise; the others need it for plain connections */
 };
