@@ -4,11 +4,11 @@ when n1 becomes the leader
 when a client gets a lease of 20000 ms
 when the link between n1 and n3 is cut
 when the link between n2 and n3 is cut
-when 8000 ms pass
+when 9000 ms pass
 when the link between n1 and n2 is cut
 when 100000 ms pass
 when the links are mended
 then web is ready on n3 within 10 s
 then the lease exists for 2 s
-then the lease has ended within 14 s
+then the lease has ended within 13 s
 then web is ready on n3
