@@ -415,3 +415,16 @@ bool blx__copies_can_spare(
 	return !copy->service->is_suspended &&
 	       (!copy->is_ready || copies->healthy - copy->is_healthy >= minimum);
 }
+
+bool blx__copies_is_last_good(const struct blx__copies *copies, const struct blx__copy *copy)
+{
+	for (size_t i = 0; copy->role == BLX__STABLE && i < copies->count; i++) {
+		const struct blx__copy *other = &copies->list[i];
+
+		if (other != copy && other->phase == BLX__COPY_STAYING &&
+			other->role == BLX__STABLE && (other->is_ready || !copy->is_ready)) {
+			return false;
+		}
+	}
+	return copy->role == BLX__STABLE;
+}

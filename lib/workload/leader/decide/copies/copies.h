@@ -239,6 +239,9 @@ void blx__copies_choose(struct blx__copies *copies, struct blx__copy *copy);
 bool blx__copies_can_spare(
 	const struct blx__copies *copies, const struct blx__copy *copy, size_t minimum);
 
+/* Returns whether the copy is the last of the stable version, or the last ready one. */
+bool blx__copies_is_last_good(const struct blx__copies *copies, const struct blx__copy *copy);
+
 /* Returns whether the labels, capabilities, taints or neighbours of its node exclude the copy, if
  * it had that template. */
 bool blx__copies_is_excluded(

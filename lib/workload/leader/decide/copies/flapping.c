@@ -4,8 +4,17 @@
 
 #include "store/record/cluster/probation.h"
 
-/* A ready copy on a Healthy node serves its clients, so it stays until the next lapse. A shared one
- * runs during a lapse, too, so the minimum protects it. */
+/* A shared copy runs during a lapse, too. So it has the protection that it has in a rollout. */
+static bool is_protected(const struct blx__copies *copies, const struct blx__copy *copy)
+{
+	bool is_on_trial = blx__rollout_is_halted(copies) || copies->state == BLX__ROLLOUT_CANARY;
+
+	return copy->service->shared &&
+	       (!blx__copies_can_spare(copies, copy, copies->minimum) ||
+		       (is_on_trial && copy->is_ready && blx__copies_is_last_good(copies, copy)));
+}
+
+/* A ready copy on a Healthy node serves its clients, so it stays until the next lapse. */
 static bool must_leave(const struct blx__copies *copies, const struct blx__copy *copy)
 {
 	const struct blx__plan_node *node;
@@ -17,7 +26,7 @@ static bool must_leave(const struct blx__copies *copies, const struct blx__copy 
 	node = &copies->model->nodes[copy->node];
 	return blx__is_flapping(node->probation) &&
 	       (!copy->is_ready || node->health != BLX_HEALTH_HEALTHY) &&
-	       (!copy->service->shared || blx__copies_can_spare(copies, copy, copies->minimum));
+	       !is_protected(copies, copy);
 }
 
 void blx__flapping_leave(struct blx__copies *copies)

@@ -33,20 +33,6 @@ static bool has_turn(const struct blx__copies *copies)
 	       (copies->record.is_on_each_node || copies->staying <= (size_t)copies->record.copies);
 }
 
-/* Returns whether the copy is the last of the stable version, or the last ready one. */
-static bool is_last_good(const struct blx__copies *copies, const struct blx__copy *copy)
-{
-	for (size_t i = 0; copy->role == BLX__STABLE && i < copies->count; i++) {
-		const struct blx__copy *other = &copies->list[i];
-
-		if (other != copy && other->phase == BLX__COPY_STAYING &&
-			other->role == BLX__STABLE && (other->is_ready || !copy->is_ready)) {
-			return false;
-		}
-	}
-	return copy->role == BLX__STABLE;
-}
-
 /* With a copy on each node, the target's constraints may exclude a node on purpose. Its copy goes
  * only after the target has succeeded elsewhere. */
 static bool is_replaceable(struct blx__copies *copies, const struct blx__copy *copy)
@@ -77,7 +63,7 @@ static void reload(struct blx__copies *copies, struct blx__copy *copy, struct sp
 {
 	if (blx__rollout_lacks_inputs(copies, NULL)) {
 		copies->is_blocked = true;
-	} else if (copies->state == BLX__ROLLOUT_CANARY && is_last_good(copies, copy)) {
+	} else if (copies->state == BLX__ROLLOUT_CANARY && blx__copies_is_last_good(copies, copy)) {
 		spared->is_last_good = true;
 	} else {
 		blx__copies_reload(copies, copy);
@@ -113,7 +99,8 @@ static void replace(struct blx__copies *copies, int role, bool are_ready, struct
 			spared->by_minimum = copy;
 		} else if (!is_urgent && !is_replaceable(copies, copy)) {
 			copies->is_blocked = true;
-		} else if (copies->state == BLX__ROLLOUT_CANARY && is_last_good(copies, copy)) {
+		} else if (copies->state == BLX__ROLLOUT_CANARY &&
+			   blx__copies_is_last_good(copies, copy)) {
 			spared->is_last_good = true;
 		} else if (are_ready && blx__rollout_awaits_after(copies, NULL)) {
 			copies->is_held = true;
