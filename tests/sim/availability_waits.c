@@ -9,6 +9,7 @@
 #include "scenarios.h"
 #include "meddler.h"
 #include "store/record/service/health_check.h"
+#include "store/record/service/host_id.h"
 #include "store/record/service/ready.h"
 #include "store/record/service/on_node.h"
 #include "store/record/service/verdict.h"
@@ -100,8 +101,9 @@ enum sim_cause sim_cause_of_claim(
 {
 	const char *name = blx__service_host(claim->service);
 	struct sim_member *host = sim_host_named(judge->cluster, name);
+	bool is_named = name[0] != '\0' && !blx__host_is_former(name);
 
-	if (claim->node == NULL ? host != NULL
+	if (claim->node == NULL ? is_named
 				: (uint64_t)claim->node->member !=
 					  blx__group_member_id(claim->member->node->group, name)) {
 		return SIM_CAUSE_SILENT;
