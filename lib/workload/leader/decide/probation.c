@@ -78,18 +78,28 @@ static bool holds_up_service(const struct blx__scene *scene, const struct blx__s
 	return false;
 }
 
-/* True if the record cannot be read, since the next pass asks again. */
-static bool is_replicated(const struct blx__scene *scene, const struct blx__scene_service *service)
+/* Returns whether the data is replicated, and the next current copy would be a better place. A copy
+ * on another host on probation is none, even if that probation ends first. True if the record
+ * cannot be read, since the next pass asks again. */
+static bool may_get_better_copy(
+	const struct blx__scene *scene, const struct blx__scene_service *service, const char *host)
 {
 	struct blx__hand hand;
 	enum blx__data_kind kind;
+	bool has_doubtful_copy = false;
 
 	if (!blx__hand_begin(&hand, scene, service->name)) {
 		return true;
 	}
 	kind = blx__data_kind(&hand.service->data);
+	for (size_t i = 0; i < hand.service->data_nodes_count; i++) {
+		const char *other = hand.service->data_nodes[i];
+
+		has_doubtful_copy |=
+			strcmp(other, host) != 0 && blx__scene_is_on_probation(scene, other);
+	}
 	blx__hand_drop(&hand);
-	return kind == BLX__DATA_DRBD || kind == BLX__DATA_REPLICATED;
+	return (kind == BLX__DATA_DRBD || kind == BLX__DATA_REPLICATED) && !has_doubtful_copy;
 }
 
 static bool has_sound_node(const struct blx__scene *scene)
@@ -114,7 +124,8 @@ static bool awaits_replica(const struct blx__scene *scene, const struct blx__sce
 
 		if (service->has_data && service->wanted == BLX_SERVICE_RUNNING &&
 			strcmp(host, node->name) == 0 && blx__probation_may_move(service) &&
-			!is_tied_to_owner(scene, service) && is_replicated(scene, service)) {
+			!is_tied_to_owner(scene, service) &&
+			may_get_better_copy(scene, service, host)) {
 			return has_sound_node(scene);
 		}
 	}
