@@ -486,7 +486,8 @@ enum blx_verdict_flags {
 	BLX_VERDICT_LEASE_EXPIRED = 2, /* the host lease of the service's node has expired */
 	/* A start that is within its time is Pending, and not Down: its check fails during "grace",
 	 * or it waits for something in "after" that starts or runs. */
-	BLX_VERDICT_ALLOW_START = 4
+	BLX_VERDICT_ALLOW_START = 4,
+	BLX_VERDICT_NO_NODE = 8 /* the service's node has no record */
 };
 
 enum blx_service_state {

@@ -313,19 +313,10 @@ static void note_staleness(struct sim_availability *judge, const struct sim_memb
 /* As a client reads it, which does not ignore a node without a record. */
 static int verdict_of(const struct sim_claim *claim, char ret_cause[BLX_CAUSE_SIZE])
 {
-	struct blx__service_facts facts = blx__service_facts_of(claim->service);
-	struct blx__node_facts node = blx__node_facts_of(claim->node);
-	struct blx__verdict_words words = {.host = blx__service_host(claim->service),
-		.detail = claim->service->detail,
-		.node = claim->node,
-		.is_missing = claim->node == NULL};
-	enum blx__verdict_cause cause;
+	uint32_t flags = (claim->has_outdated_group ? BLX_VERDICT_OUTDATED : 0) |
+			 (claim->node == NULL ? BLX_VERDICT_NO_NODE : 0);
 
-	node.condition = words.is_missing ? BLX__NODE_MISSING : node.condition;
-	cause = blx__verdict_decide(
-		facts, node, claim->has_outdated_group ? BLX_VERDICT_OUTDATED : 0);
-	blx__verdict_explain(cause, facts, &words, ret_cause);
-	return blx__verdict_of(cause);
+	return blx__service_verdict(claim->service, claim->node, flags, ret_cause);
 }
 
 static void claim_judge(struct sim_availability *judge, const struct sim_member *member,

@@ -67,7 +67,9 @@ static struct blx__node_facts read_node(
 	}
 	if (rv != 0) {
 		return (struct blx__node_facts){
-			.condition = rv == BLX_EPERM ? BLX__NODE_IGNORED : BLX__NODE_MISSING};
+			.condition = rv == BLX_EPERM                          ? BLX__NODE_IGNORED
+				     : rv == BLX_ENOENT || rv == BLX_ENOVALUE ? BLX__NODE_MISSING
+									      : BLX__NODE_UNREAD};
 	}
 	blx__free(node->extra);
 	facts = blx__node_facts_of(node);
@@ -94,8 +96,7 @@ static int decide(struct blx__verdict_reader *reader, struct blx__service_facts 
 		flags | reader->flags | (has_lapsed ? BLX_VERDICT_LEASE_EXPIRED : 0));
 
 	words.node = node;
-	words.is_missing = node_facts.condition == BLX__NODE_MISSING;
-	blx__verdict_explain(cause, facts, &words, ret_cause);
+	blx__verdict_explain(cause, facts, node_facts, &words, ret_cause);
 	reader->is_starting =
 		blx__verdict_for(cause, facts, BLX_VERDICT_ALLOW_START) != blx__verdict_of(cause);
 	return blx__verdict_of(cause);

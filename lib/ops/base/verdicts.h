@@ -188,23 +188,16 @@ static inline int blx__verdicts_of_record(struct verdicts *verdicts, const blx_r
 {
 	bool is_vm = blx_record_kind_of(record) == BLX_RECORD_VM;
 	const char *host = blx_record_text(record, is_vm ? "host_node" : "owner");
-	bool is_owned = host[0] != '\0';
 	const blx_record *node;
-	bool is_missing;
 	int verdict = BLX_VERDICT_DOWN;
 
-	host = is_owned || is_vm ? host : blx_record_text(record, "seen_node");
+	host = host[0] != '\0' || is_vm ? host : blx_record_text(record, "seen_node");
 	node = blx__verdicts_node(verdicts, host);
-	is_missing = json_is_null(json_object_get(verdicts->indexes, host));
-	/* A replica that lacks the node of a service is behind that service's record. */
-	flags |= is_missing ? BLX_VERDICT_OUTDATED : verdicts->flags;
-	if (host[0] != '\0' && strcmp(host, verdicts->lapsed) == 0) {
-		flags |= BLX_VERDICT_LEASE_EXPIRED;
+	flags |= verdicts->flags;
+	if (json_is_null(json_object_get(verdicts->indexes, host))) {
+		flags |= BLX_VERDICT_NO_NODE;
 	}
-	/* The leader renews no lease for an owner without a record. */
-	if (is_missing && is_owned &&
-		blx_service_verdict(record, NULL, 0, &verdict, NULL, NULL) == 0 &&
-		verdict == BLX_VERDICT_PENDING) {
+	if (host[0] != '\0' && strcmp(host, verdicts->lapsed) == 0) {
 		flags |= BLX_VERDICT_LEASE_EXPIRED;
 	}
 	if (blx_service_verdict(record, node, flags, &verdict, ret_cause, NULL) == BLX_ENOMEM) {

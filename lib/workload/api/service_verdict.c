@@ -50,7 +50,8 @@ int blx_service_is_reported_ready(const blx_record *service, int *ret_is, blx_er
 		ret_is, error);
 }
 
-static int explain(const blx_record *service, const blx_record *node, enum blx__verdict_cause cause,
+static int explain(const blx_record *service, const blx_record *node,
+	struct blx__node_facts node_facts, enum blx__verdict_cause cause,
 	char ret_cause[BLX_CAUSE_SIZE], blx_error *error)
 {
 	BLX__CLEANUP_FREE struct blx__host *host = NULL;
@@ -65,9 +66,7 @@ static int explain(const blx_record *service, const blx_record *node, enum blx__
 		words.host =
 			words.host[0] != '\0' ? words.host : blx_record_text(service, "seen_node");
 	}
-	if (node != NULL &&
-		(cause == BLX__BECAUSE_STOPPING || node->node_facts.condition > BLX__NODE_SOUND ||
-			(cause >= BLX__BECAUSE_NODE_DOUBTED && cause != BLX__BECAUSE_OUTDATED))) {
+	if (blx__verdict_quotes_node(cause, node_facts)) {
 		host = blx__calloc(1, sizeof *host);
 		if (host == NULL || blx__record_unwrap(node, BLX_RECORD_HOST, host, NULL) != 0) {
 			return blx__error_set(error, BLX_ENOMEM, "judge a service: out of memory");
@@ -75,7 +74,7 @@ static int explain(const blx_record *service, const blx_record *node, enum blx__
 		blx__free(host->extra);
 		words.node = host;
 	}
-	blx__verdict_explain(cause, service->facts, &words, ret_cause);
+	blx__verdict_explain(cause, service->facts, node_facts, &words, ret_cause);
 	return 0;
 }
 
@@ -84,6 +83,7 @@ int blx_service_verdict(const blx_record *service, const blx_record *node, uint3
 {
 	BLX__ENTER(error);
 
+	struct blx__node_facts node_facts;
 	enum blx__verdict_cause cause;
 	int rv;
 
@@ -95,13 +95,14 @@ int blx_service_verdict(const blx_record *service, const blx_record *node, uint3
 			"NULL, and ret_verdict");
 	}
 	if ((flags & ~(uint32_t)(BLX_VERDICT_OUTDATED | BLX_VERDICT_LEASE_EXPIRED |
-				 BLX_VERDICT_ALLOW_START)) != 0) {
+				 BLX_VERDICT_ALLOW_START | BLX_VERDICT_NO_NODE)) != 0) {
 		return blx__error_set(
 			error, BLX_EINVAL, "judge a service: unknown flags %#x", (unsigned)flags);
 	}
-	cause = blx__verdict_decide(
-		service->facts, node != NULL ? node->node_facts : blx__node_facts_of(NULL), flags);
-	rv = ret_cause != NULL ? explain(service, node, cause, ret_cause, error) : 0;
+	node_facts = blx__node_facts_for(
+		node != NULL ? node->node_facts : blx__node_facts_of(NULL), flags);
+	cause = blx__verdict_decide(service->facts, node_facts, flags);
+	rv = ret_cause != NULL ? explain(service, node, node_facts, cause, ret_cause, error) : 0;
 	if (rv == 0) {
 		*ret_verdict = blx__verdict_for(cause, service->facts, flags);
 	}

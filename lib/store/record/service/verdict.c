@@ -270,6 +270,13 @@ struct blx__node_facts blx__node_facts_of(const struct blx__host *node)
 		.lease_epoch = node != NULL ? node->lease_epoch : 0};
 }
 
+struct blx__node_facts blx__node_facts_for(struct blx__node_facts node, uint32_t flags)
+{
+	return (flags & BLX_VERDICT_NO_NODE) != 0
+		       ? (struct blx__node_facts){.condition = BLX__NODE_MISSING}
+		       : node;
+}
+
 /* ---- the verdict ------------------------------------------------------------------ */
 
 /* The node's record was found by its name, so only the members can differ. */
@@ -372,6 +379,11 @@ const char *blx__verdict_name(int verdict)
 
 /* ---- its words -------------------------------------------------------------------- */
 
+static bool is_by_node(enum blx__verdict_cause cause)
+{
+	return cause >= BLX__BECAUSE_NODE_DOUBTED && cause != BLX__BECAUSE_OUTDATED;
+}
+
 static void append(char to[BLX_CAUSE_SIZE], const char *separator, const char *string, size_t len)
 {
 	size_t at = strlen(to);
@@ -410,20 +422,23 @@ static void append_trouble(
 }
 
 static void append_node(char to[BLX_CAUSE_SIZE], enum blx__verdict_cause cause,
-	struct blx__service_facts service, const struct blx__verdict_words *words)
+	struct blx__service_facts service, struct blx__node_facts facts,
+	const struct blx__host *node)
 {
+	static const char unread[] = "has a record that could not be read";
 	static const char missing[] = "has no record in this replica";
 	static const char replaced[] = "now belongs to another member";
 	static const char unclaimed[] = "has a record that its member has not written";
 	static const char fenced[] = "was fenced, and has not got the service's address back";
-	const struct blx__host *node = words->node;
-	struct blx__node_facts facts = blx__node_facts_of(node);
 
-	if ((node == NULL && cause == BLX__BECAUSE_NODE_DOUBTED) ||
-		(words->is_missing && cause == BLX__BECAUSE_NODE_UNFIT)) {
+	if (cause == BLX__BECAUSE_LEASE_EXPIRED && facts.condition <= BLX__NODE_SOUND) {
+		return;
+	}
+	if (facts.condition == BLX__NODE_UNREAD) {
+		append(to, " ", unread, strlen(unread));
+	} else if (facts.condition == BLX__NODE_MISSING) {
 		append(to, " ", missing, strlen(missing));
-	} else if (cause == BLX__BECAUSE_NODE_UNFIT &&
-		   (node == NULL || is_replaced(service, facts))) {
+	} else if (cause == BLX__BECAUSE_NODE_UNFIT && is_replaced(service, facts)) {
 		append(to, " ", replaced, strlen(replaced));
 	} else if (facts.condition > BLX__NODE_SOUND) {
 		append_trouble(
@@ -455,18 +470,27 @@ static void append_lag(char to[BLX_CAUSE_SIZE], const struct blx__host *node)
 	append(to, "; ", lag, strlen(lag));
 }
 
+bool blx__verdict_quotes_node(enum blx__verdict_cause cause, struct blx__node_facts node)
+{
+	return node.condition > BLX__NODE_SOUND &&
+	       (cause == BLX__BECAUSE_STOPPING || is_step_of_owner(cause) || is_by_node(cause));
+}
+
 void blx__verdict_explain(enum blx__verdict_cause cause, struct blx__service_facts service,
-	const struct blx__verdict_words *words, char ret_cause[BLX_CAUSE_SIZE])
+	struct blx__node_facts node, const struct blx__verdict_words *words,
+	char ret_cause[BLX_CAUSE_SIZE])
 {
 	const char *phrase = causes[cause].phrase;
 	const char *host = words->host[0] != '\0' ? words->host : "its node";
 	size_t before = strcspn(phrase, "@");
-	bool is_by_node = cause >= BLX__BECAUSE_NODE_DOUBTED && cause != BLX__BECAUSE_OUTDATED;
+	bool quotes_node = blx__verdict_quotes_node(cause, node);
 	/* Only the leader writes a detail while the node does not report. */
-	bool has_detail =
-		service.has_detail && (!is_by_node || service.cause == BLX__BECAUSE_AWAITS_HOST ||
-					      service.cause == BLX__BECAUSE_LEAVING ||
-					      service.cause == BLX__BECAUSE_BLOCKED);
+	bool has_detail = service.has_detail &&
+			  (!is_by_node(cause) || service.cause == BLX__BECAUSE_AWAITS_HOST ||
+				  service.cause == BLX__BECAUSE_LEAVING ||
+				  service.cause == BLX__BECAUSE_BLOCKED);
+
+	PRE(!quotes_node || words->node != NULL);
 
 	ret_cause[0] = '\0';
 	if (!has_detail || !causes[cause].yields) {
@@ -476,17 +500,17 @@ void blx__verdict_explain(enum blx__verdict_cause cause, struct blx__service_fac
 			append(ret_cause, "", phrase + before + 1, strlen(phrase + before + 1));
 		}
 	}
-	if (is_by_node) {
-		append_node(ret_cause, cause, service, words);
+	if (is_by_node(cause)) {
+		append_node(ret_cause, cause, service, node, words->node);
 	}
 	if (has_detail) {
 		append(ret_cause, "; ", words->detail, strlen(words->detail));
 	}
 	if (cause == BLX__BECAUSE_STOPPING && service.has_host && service.needs_lease &&
-		blx__node_condition_of(words->node) >= BLX__NODE_UNHEALTHY) {
+		node.condition >= BLX__NODE_UNHEALTHY) {
 		append_fence(ret_cause, host, words->node);
 	}
-	if (is_step_of_owner(cause) && words->node != NULL && words->node->lagging_group != 0) {
+	if (is_step_of_owner(cause) && quotes_node && words->node->lagging_group != 0) {
 		append_lag(ret_cause, words->node);
 	}
 	blx__text_cut_whole(ret_cause);
@@ -497,11 +521,12 @@ int blx__service_verdict(const struct blx__service *service, const struct blx__h
 	uint32_t flags, char ret_cause[BLX_CAUSE_SIZE])
 {
 	struct blx__service_facts facts = blx__service_facts_of(service);
-	enum blx__verdict_cause cause = blx__verdict_decide(facts, blx__node_facts_of(node), flags);
+	struct blx__node_facts node_facts = blx__node_facts_for(blx__node_facts_of(node), flags);
+	enum blx__verdict_cause cause = blx__verdict_decide(facts, node_facts, flags);
 	struct blx__verdict_words words = {blx__service_host(service), service->detail, node};
 
 	if (ret_cause != NULL) {
-		blx__verdict_explain(cause, facts, &words, ret_cause);
+		blx__verdict_explain(cause, facts, node_facts, &words, ret_cause);
 	}
 	return blx__verdict_for(cause, facts, flags);
 }

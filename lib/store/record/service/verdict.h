@@ -32,8 +32,8 @@ enum blx__verdict_cause {
 	BLX__BECAUSE_MIGRATING,
 	BLX__BECAUSE_LEAVING,
 	BLX__BECAUSE_UNPLACED,
-	BLX__BECAUSE_FETCHING, /* from here to BLX__BECAUSE_UNCHECKED: the owner has the next step
-				*/
+	/* In the next four, the owner has the next step. */
+	BLX__BECAUSE_FETCHING,
 	BLX__BECAUSE_STARTING,
 	BLX__BECAUSE_RESTARTING,
 	BLX__BECAUSE_UNCHECKED,
@@ -63,6 +63,7 @@ struct blx__service_facts {
 
 /* From BLX__NODE_SOUND on, each is worse than the one before it. */
 enum blx__node_condition {
+	BLX__NODE_UNREAD,  /* its record could not be read */
 	BLX__NODE_MISSING, /* it has no record */
 	BLX__NODE_IGNORED, /* the caller asks about the service's record alone */
 	BLX__NODE_SOUND,
@@ -85,6 +86,9 @@ struct blx__service_facts blx__vm_facts_of(const struct blx__vm *vm);
 enum blx__node_condition blx__node_condition_of(const struct blx__host *node);
 struct blx__node_facts blx__node_facts_of(const struct blx__host *node);
 
+/* Returns them with regard to BLX_VERDICT_NO_NODE. */
+struct blx__node_facts blx__node_facts_for(struct blx__node_facts node, uint32_t flags);
+
 /* Returns the name of the node whose record the verdict needs. Empty: none. */
 const char *blx__service_host(const struct blx__service *service);
 
@@ -105,12 +109,15 @@ struct blx__verdict_words {
 	const char *host;             /* blx__service_host() */
 	const char *detail;           /* of the service or VM */
 	const struct blx__host *node; /* NULL: not known */
-	bool is_missing;              /* the node has no record */
 };
+
+/* Returns whether the words for that decision need more of the node than its facts. */
+bool blx__verdict_quotes_node(enum blx__verdict_cause cause, struct blx__node_facts node);
 
 /* Words a cause for people. The string is empty only for BLX__BECAUSE_READY. */
 void blx__verdict_explain(enum blx__verdict_cause cause, struct blx__service_facts service,
-	const struct blx__verdict_words *words, char ret_cause[BLX_CAUSE_SIZE]);
+	struct blx__node_facts node, const struct blx__verdict_words *words,
+	char ret_cause[BLX_CAUSE_SIZE]);
 
 /* All steps at once. Returns the enum blx_verdict. node is the record of blx__service_host();
  * NULL: it is ignored. ret_cause may be NULL. */

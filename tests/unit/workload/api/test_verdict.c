@@ -2,6 +2,7 @@
 /* The verdict on a service. tests/live/verdict.sh puts such cases to all that shows it. */
 #include "store/record/service/verdict.h"
 
+#include "client/kit/verdict.h"
 #include "ops/base/verdicts.h"
 #include "store/record/table/fields.h"
 #include "support/quoted.h"
@@ -26,6 +27,8 @@
 #define NO_LEASE                                                                                   \
 	"it stops or has stopped, because the host lease of n1 has expired or is not renewed"
 
+#define NO_RECORD "its node n1 has no record in this replica"
+
 static const struct {
 	const char *service;
 	const char *node;
@@ -35,6 +38,11 @@ static const struct {
 } cases[] = {{"{" RUNS "}", "{}", 0, BLX_VERDICT_READY, ""},
 	{"{" RUNS "}", "{'draining':true,'status':'Draining'}", 0, BLX_VERDICT_READY, ""},
 	{"{" RUNS ",'reason':'ManagerSilent','detail':'x'}", "{}", 0, BLX_VERDICT_UNCONFIRMED, "x"},
+	{"{" RUNS "}", "{}", BLX_VERDICT_NO_NODE, BLX_VERDICT_UNCONFIRMED, NO_RECORD},
+	{"{" OWNED ",'state':'Starting'}", "{}", BLX_VERDICT_NO_NODE, BLX_VERDICT_DOWN, NO_RECORD},
+	{"{" OWNED ",'shared':true}", "{}", BLX_VERDICT_NO_NODE, BLX_VERDICT_DOWN, NO_RECORD},
+	{"{" OWNED ",'withdrawn':true}", "{}", BLX_VERDICT_NO_NODE, BLX_VERDICT_PENDING,
+		"it is about to be stopped"},
 	{"{" RUNS "," BY_7 "}", "{'member':7}", 0, BLX_VERDICT_READY, ""},
 	{"{" RUNS "," BY_7 "}", "{'member':8}", 0, BLX_VERDICT_DOWN,
 		"its node n1 now belongs to another member"},
@@ -170,53 +178,45 @@ Test(verdict, the_function_and_the_public_call_name_the_current_cause)
 	}
 }
 
-Test(verdict, a_report_is_not_ready_without_the_record_of_its_node)
-{
-	static struct blx__service service;
-	struct blx__service_facts facts;
-	enum blx__verdict_cause cause;
-	char text[BLX_CAUSE_SIZE];
-	blx_record *record;
-
-	decode(BLX_RECORD_SERVICE, "{" RUNS "}", &service, &record);
-	blx_record_free(record);
-	facts = blx__service_facts_of(&service);
-	cause = blx__verdict_decide(facts, (struct blx__node_facts){0}, 0);
-	blx__verdict_explain(cause, facts, &(struct blx__verdict_words){"n1", ""}, text);
-	cr_assert_eq(blx__verdict_of(cause), BLX_VERDICT_UNCONFIRMED);
-	cr_assert_str_eq(text, "its node n1 has no record in this replica");
-}
-
-Test(verdict, a_start_is_not_pending_on_a_node_without_a_record)
-{
-	static struct blx__service service;
-	struct blx__verdict_words words = {.host = "n1", .detail = "", .is_missing = true};
-	struct blx__service_facts facts;
-	enum blx__verdict_cause cause;
-	char text[BLX_CAUSE_SIZE];
-	blx_record *record;
-
-	decode(BLX_RECORD_SERVICE, "{" OWNED ",'state':'Starting'}", &service, &record);
-	blx_record_free(record);
-	facts = blx__service_facts_of(&service);
-	cause = blx__verdict_decide(facts, (struct blx__node_facts){0}, 0);
-	blx__verdict_explain(cause, facts, &words, text);
-	cr_assert_eq(blx__verdict_of(cause), BLX_VERDICT_DOWN);
-	cr_assert_str_eq(text, "its node n1 has no record in this replica");
-}
-
-Test(verdict, a_list_shows_no_start_on_a_node_without_a_record)
+Test(verdict, a_list_has_the_same_rule_for_a_node_without_a_record)
 {
 	static struct blx__service service;
 	struct verdicts verdicts = {.indexes = json_pack("{sn}", "n1")};
-	char text[BLX_CAUSE_SIZE];
+	size_t count = 0;
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		char cause[BLX_CAUSE_SIZE];
+		blx_record *record;
+
+		if (cases[i].flags == BLX_VERDICT_NO_NODE) {
+			decode(BLX_RECORD_SERVICE, cases[i].service, &service, &record);
+			cr_assert_eq(blx__verdicts_of_record(&verdicts, record, 0, cause),
+				cases[i].verdict);
+			cr_assert_str_eq(cause, cases[i].cause, "case %zu: %s", i, cause);
+			blx_record_free(record);
+			count++;
+		}
+	}
+	cr_assert_gt(count, 0);
+	blx__verdicts_finish(&verdicts);
+}
+
+/* Each read fails without a client. */
+Test(verdict, a_failed_read_of_a_node_doubts_a_report_but_ends_no_start)
+{
+	static struct blx__service service;
+	struct blx__verdict_reader reader = {.is_checked = true};
+	char cause[BLX_CAUSE_SIZE];
 	blx_record *record;
 
 	decode(BLX_RECORD_SERVICE, "{" OWNED ",'state':'Starting'}", &service, &record);
-	cr_assert_eq(blx__verdicts_of_record(&verdicts, record, 0, text), BLX_VERDICT_DOWN);
-	cr_assert_str_eq(text, NO_LEASE);
-	blx__verdicts_finish(&verdicts);
 	blx_record_free(record);
+	cr_assert_eq(blx__verdict_read(&reader, &service, cause), BLX_VERDICT_PENDING, "%s", cause);
+	decode(BLX_RECORD_SERVICE, "{" RUNS "}", &service, &record);
+	blx_record_free(record);
+	cr_assert_eq(blx__verdict_read(&reader, &service, cause), BLX_VERDICT_UNCONFIRMED);
+	cr_assert_str_eq(cause, "its node n1 has a record that could not be read");
+	blx__verdict_reader_finish(&reader);
 }
 
 Test(verdict, the_public_call_refuses_other_records_and_unknown_flags)
@@ -230,7 +230,7 @@ Test(verdict, the_public_call_refuses_other_records_and_unknown_flags)
 	cr_assert_eq(blx_service_verdict(service, NULL, 0, &verdict, NULL, NULL), 0);
 	cr_assert_eq(blx_service_verdict(node, NULL, 0, &verdict, NULL, NULL), BLX_EINVAL);
 	cr_assert_eq(blx_service_verdict(service, service, 0, &verdict, NULL, NULL), BLX_EINVAL);
-	cr_assert_eq(blx_service_verdict(service, node, 8, &verdict, NULL, NULL), BLX_EINVAL);
+	cr_assert_eq(blx_service_verdict(service, node, 16, &verdict, NULL, NULL), BLX_EINVAL);
 	cr_assert_eq(blx_service_verdict(service, node, 0, NULL, NULL, NULL), BLX_EINVAL);
 	blx_record_free(service);
 	blx_record_free(node);
