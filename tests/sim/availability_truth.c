@@ -146,6 +146,14 @@ static enum sim_excuse excuse_cause(const struct sim_claim *claim)
 	return claim->service->migration[0] != '\0' ? SIM_EXCUSE_MIGRATION : SIM_JUDGED;
 }
 
+/* A download that has not failed is no fault, and each here ends before the host calls it slow. */
+static bool is_fault(const struct sim_claim *claim, enum sim_cause cause)
+{
+	return cause != SIM_CAUSE_EXIT &&
+	       (cause != SIM_CAUSE_PROGRAM ||
+		       !sim_programs_are_on_their_way(&claim->host->manager.list[claim->unit]));
+}
+
 /* Pending says that no fault is known. A new run may take its grace to show one. */
 static enum sim_excuse judge_cause(
 	struct sim_availability *judge, const struct sim_claim *claim, struct sim_restart since)
@@ -156,7 +164,7 @@ static enum sim_excuse judge_cause(
 	struct blx__check check = service->check;
 	uint64_t bound_ns = report_ns(&judge->times, service, cause) + sim_move_ns(service);
 	uint64_t since_ns = sim_later_ns(since.at_ns, instance->answered_ns);
-	bool has_fault = cause != SIM_CAUSE_EXIT && instance->answering_ns == 0;
+	bool has_fault = is_fault(claim, cause) && instance->answering_ns == 0;
 	enum sim_excuse excuse = has_fault ? excuse_cause(claim) : SIM_JUDGED;
 
 	sim_restart_at(&since, judge->stale_ns[claim->member->number], SIM_EXCUSE_REPLICA_LAGS);

@@ -317,6 +317,7 @@ foreach name, how : {
   'restore-liveness': [['--site', '--scenario=restore', '--liveness=any'], false],
   'stay-sharded': [['--groups', '--services', '--stay'], false],
   'copies-sharded': [['--groups', '--services', '--copies'], false],
+  'programs-sharded': [['--groups', '--services', '--programs'], false],
   'vms-liveness-sharded': [['--groups', '--vms', '--liveness=any'], false],
   'groups': [['--groups'], false],
   'regions': [['--regions'], false],

@@ -195,17 +195,27 @@ void sim_programs_finish(struct sim_programs *programs)
 
 /* ---- for the judges ------------------------------------------------------------- */
 
-bool sim_programs_lack(const struct sim_unit *unit)
+static bool lacks_one(const struct sim_unit *unit, enum blx__program_phase but)
 {
 	for (size_t i = 0; unit->number < SIM_UNITS && i < SIM_PROGRAMS_OF_UNIT; i++) {
 		const struct sim_delivery *program = &programs_of(unit)->list[unit->number][i];
 
 		if (program->is_wanted && !program->is_only_kept &&
-			program->phase != BLX__PROGRAM_PRESENT) {
+			program->phase != BLX__PROGRAM_PRESENT && program->phase != but) {
 			return true;
 		}
 	}
 	return false;
+}
+
+bool sim_programs_lack(const struct sim_unit *unit)
+{
+	return lacks_one(unit, BLX__PROGRAM_PRESENT);
+}
+
+bool sim_programs_are_on_their_way(const struct sim_unit *unit)
+{
+	return sim_programs_lack(unit) && !lacks_one(unit, BLX__PROGRAM_FETCHING);
 }
 
 /* The member cannot know of a loss before it has been told. */

@@ -43,6 +43,9 @@ struct blx__program sim_program_of(unsigned unit, unsigned number);
 /* Returns whether the unit's host has been told to fetch one of its programs, and lacks that. */
 bool sim_programs_lack(const struct sim_unit *unit);
 
+/* Returns whether it is fetching each of those, and no try has failed. */
+bool sim_programs_are_on_their_way(const struct sim_unit *unit);
+
 /* Fails the run if the call needs a program that the host lacks. */
 void sim_programs_judge_call(const struct sim_unit *unit, const struct blx__unit_call *call);
 
