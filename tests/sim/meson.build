@@ -320,6 +320,7 @@ foreach name, how : {
   'programs-sharded': [['--groups', '--services', '--programs'], false],
   'vms-liveness-sharded': [['--groups', '--vms', '--liveness=any'], false],
   'groups': [['--groups'], false],
+  'groups-lean': [['--groups', '--lean'], false],
   'regions': [['--regions'], false],
 }
   if plain or how[1]

@@ -190,15 +190,21 @@ static bool is_final(const struct blx__cut *cut, int code)
 	case BLX_EVERSION:
 		return true;
 	default:
-		return blx__group_info(system_of(cut->cuts))->failed;
+		return false;
 	}
 }
 
+/* Only a final code is about the caller's request. Any other is about a step, such as BLX_ENOENT
+ * for a pin that has expired, and must not reach the caller. */
 static void fail_if_final(struct blx__cut *cut)
 {
-	if (cut->error.code != 0 && is_final(cut, cut->error.code)) {
-		blx__requests_fail(cut->step == STEP_PROBE ? &cut->cuts->wanted : &cut->cuts->round,
-			cut->error.code, cut->error.message);
+	struct blx__list *requests =
+		cut->step == STEP_PROBE ? &cut->cuts->wanted : &cut->cuts->round;
+
+	if (is_final(cut, cut->error.code)) {
+		blx__requests_fail(requests, cut->error.code, cut->error.message);
+	} else if (cut->error.code != 0 && blx__group_info(system_of(cut->cuts))->failed) {
+		blx__requests_fail(requests, BLX_EUNAVAILABLE, "this member has stopped");
 	}
 }
 
