@@ -199,6 +199,10 @@ bool sim_survey_take(struct sim_teller *teller, const struct blx__response *resp
 	bool more = false;
 	unsigned i;
 
+	/* A statement that finds nothing has no rows, and no error. */
+	if (is_cut && response->code != 0) {
+		return false;
+	}
 	if (response->code == 0 &&
 		!(is_cut ? take_rows(&survey, &reader)
 			 : take_list(&survey, &reader,
