@@ -32,12 +32,13 @@ static void note_stored(struct blx__agent_entry *entry, bool may_say_ready)
 
 void blx__agent_evidence_take(struct blx__agent_entry *entry, const struct blx__service *service)
 {
-	entry->evidence.withdraws = false; /* this record has the report in flight, or defeats it */
+	entry->evidence.is_undecided = false; /* it has the report in flight, or defeats it */
 	note_stored(entry, entry->wish.owned && says_ready(service));
 }
 
 void blx__agent_evidence_sent(struct blx__agent_entry *entry, const struct blx__service *service)
 {
+	entry->evidence.is_undecided = true;
 	entry->evidence.withdraws = !says_ready(service);
 	if (entry->evidence.withdraws) {
 		owe(entry);
@@ -48,9 +49,13 @@ void blx__agent_evidence_sent(struct blx__agent_entry *entry, const struct blx__
 }
 
 /* After a failure, the replica may lack the stored record. Others may have made that one ready
- * again, by a start after a stop, if it still has this host's report that the unit runs. */
+ * again, by a start after a stop, if it still has this host's report that the unit runs. A record
+ * that came first explains the end, and no later one would take that doubt back. */
 void blx__agent_evidence_ended(struct blx__agent_entry *entry, int code)
 {
+	if (!entry->evidence.is_undecided) {
+		return;
+	}
 	if (code == 0 && entry->evidence.withdraws) {
 		note_stored(entry, false);
 	} else if (code != 0 && entry->wish.owned && entry->wish.seen == BLX_SERVICE_RUNNING) {

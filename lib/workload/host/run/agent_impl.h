@@ -109,7 +109,8 @@ struct blx__agent_outcome {
 /* What agent_evidence.c remembers. */
 struct blx__agent_evidence {
 	bool may_say_ready; /* the stored record, which may be newer than that of the replica */
-	bool withdraws;     /* the report in flight says that the service is not ready */
+	bool is_undecided;  /* no record has come since the last report was sent */
+	bool withdraws;     /* that report says that the service is not ready */
 	uint64_t owed_ns;   /* since when such a report is due, and not stored; 0: none is */
 };
 
