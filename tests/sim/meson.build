@@ -490,7 +490,7 @@ if plain
 endif
 
 foreach name : ['partition', 'paused-leader', 'killed-leader', 'restarted-all', 'stuck-leader', 'held-up', 'lost-disk', 'cut-install', 'transfer-lagging', 'lease',
-  'lease-transfer', 'kept-lease', 'kept-lease-paused', 'renewal-at-former-leader', 'lossy-leader',
+  'lease-transfer', 'kept-lease', 'kept-lease-paused', 'renewal-at-former-leader', 'lossy-leader', 'new-leader-old-commit',
   'grow-from-one', 'shrink-to-one', 'late-snapshot', 'spare-segments', 'quiet', 'upgrade', 'foreign-group', 'busy-hosts',
   'clean-stop', 'restored-voter', 'watermark', 'spoiled-replica', 'rebuilt-founder', 'rebuilt-pair', 'torn-start',
   'rebuilt-last-replica', 'old-founder', 'old-voters', 'restored-all', 'restored-sole', 'recover-fork', 'recover-same-term',

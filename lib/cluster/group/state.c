@@ -170,11 +170,11 @@ void blx__group_hard_state(const struct blx__group *group, uint64_t *ret_term, u
 	blx__io_hard_state(group->io, ret_term, ret_vote);
 }
 
-/* A follower has caught up when it has applied two things: all that the leader had committed
- * when it was first heard, and all that was in this member's own log at start and not
- * truncated since. The second matters because the member may have answered from those entries
- * before it stopped, and a new leader may not know yet that they are committed. A leader has
- * caught up when an entry of its own term is committed. */
+/* A follower has caught up when it has applied all that the leader had committed when it was first
+ * heard. A new leader may not know yet what is committed, so the follower also needs an entry of
+ * the leader's term, which follows all of that. It may have answered from its own log before it
+ * stopped, so it needs those entries too, unless they were truncated. A leader has caught up when
+ * an entry of its own term is committed. */
 bool blx__group_catch_up(struct blx__group *group)
 {
 	bool ok;
@@ -186,9 +186,12 @@ bool blx__group_catch_up(struct blx__group *group)
 		(void)blx__guard_read_index(group->guard, &ok);
 		group->info.caught_up = ok;
 	} else {
-		group->info.caught_up =
-			group->leader_commit_heard &&
-			blx__raft_applied(group->info.raft) >= group->catch_up_index;
+		uint64_t applied = blx__raft_applied(group->info.raft);
+
+		group->info.caught_up = group->leader_commit_heard &&
+					applied >= group->catch_up_index &&
+					blx__guard_term_of(group->guard, applied) ==
+						blx__raft_term(group->info.raft);
 	}
 	return group->info.caught_up;
 }
