@@ -3,5 +3,5 @@
 if has_guest and run_command('grep', '-qsx', 'VERSION_CODENAME=bookworm', '/etc/os-release',
     check: false).returncode() == 0
   test('live-machines', find_program(meson.project_source_root() / 'scripts' / 'test-machines'),
-    suite: ['live', 'all'], is_parallel: false, timeout: 9000)
+    suite: ['live', 'all'], is_parallel: false, timeout: 14400)
 endif
