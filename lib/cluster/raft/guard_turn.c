@@ -15,7 +15,8 @@
  *   lack of answers, as behind a link that loses packets. It would otherwise win half of the time.
  * - A term and a vote are written by the candidate, and then by each voter. With slow disks that
  *   takes longer than an election timeout, and each new term would void the votes of the last one.
- *   So in a term without a leader, the timers first wait for those syncs.
+ *   So in a term without a leader, the timers first stand still for those syncs. A new term does
+ * not restart them, or a candidate that cannot win would keep the others from standing.
  * - Among far voters, the next one waits two round trips if that is longer. The pre-vote and the
  *   request for its vote need one and a half to reach it.
  * - Silence begins half a heartbeat after the leader's next message was due, because a busy host
@@ -142,20 +143,23 @@ static raft_time due_of(const struct blx__guard *guard)
 	return due + turns_ms_of(guard);
 }
 
-/* Lets raft's timer stand still while this process did. */
-static void skip_held_up(struct blx__guard *guard, raft_time now)
+static void hold_timer(struct raft *raft, raft_time now, raft_time held_ms)
 {
-	struct raft *raft = guard->raft;
-	raft_time held_ms = now - guard->turn.ticked_ms;
-
-	guard->turn.ticked_ms = now;
-	if (guard->opts.turn_ms == 0 || held_ms <= 2 * (raft_time)guard->opts.turn_ms) {
-		return;
-	}
-	raft->election_timer_start += held_ms - guard->opts.turn_ms;
+	raft->election_timer_start += held_ms;
 	if (raft->election_timer_start > now) {
 		raft->election_timer_start = now;
 	}
+}
+
+/* Lets raft's timer stand still while this process did. held_ms: since the last tick. */
+static void skip_held_up(struct blx__guard *guard, raft_time now, raft_time held_ms)
+{
+	struct raft *raft = guard->raft;
+
+	if (guard->opts.turn_ms == 0 || held_ms <= 2 * (raft_time)guard->opts.turn_ms) {
+		return;
+	}
+	hold_timer(raft, now, held_ms - guard->opts.turn_ms);
 	/* libraft 0.22 counts answers from this time (guard_022.c). A leader that is held up again
 	 * and again must step down all the same. */
 	if (now - guard->led_ms > 2 * (raft_time)raft->election_timeout) {
@@ -164,7 +168,7 @@ static void skip_held_up(struct blx__guard *guard, raft_time now)
 }
 
 /* Sets the timer of a member that has not heard a leader in its term. */
-static void time_election(struct blx__guard *guard, raft_time now)
+static void time_election(struct blx__guard *guard, raft_time now, raft_time tick_ms)
 {
 	struct raft *raft = guard->raft;
 	bool has_stepped_down = guard->turn.has_led && raft->state == RAFT_FOLLOWER &&
@@ -189,7 +193,7 @@ static void time_election(struct blx__guard *guard, raft_time now)
 			  : 0;
 	if (now - guard->turn.seen_ms < (wait_ms < SYNCS_WAIT_MAX ? wait_ms : SYNCS_WAIT_MAX) &&
 		!is_restarted(guard)) {
-		raft->election_timer_start = now;
+		hold_timer(raft, now, tick_ms);
 	}
 }
 
@@ -197,10 +201,12 @@ void blx__guard_turn_tick(struct blx__guard *guard)
 {
 	struct raft *raft = guard->raft;
 	raft_time now = now_of(guard);
+	raft_time tick_ms = now - guard->turn.ticked_ms;
 	raft_time due;
 
-	skip_held_up(guard, now);
-	time_election(guard, now);
+	guard->turn.ticked_ms = now;
+	skip_held_up(guard, now, tick_ms);
+	time_election(guard, now, tick_ms);
 	if (!is_led(guard) && !is_restarted(guard)) {
 		return;
 	}

@@ -56,6 +56,11 @@ static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
 
 /* ---- members ----------------------------------------------------------- */
 
+static unsigned sync_ms(void *data)
+{
+	return ((const struct raft_sim_member *)data)->sim->sync_ms;
+}
+
 static void on_fail(void *data, int status, const char *what)
 {
 	struct raft_sim_member *member = data;
@@ -93,6 +98,7 @@ static int guard_up(struct raft_sim_member *member)
 		.inner = &member->io,
 		.patience_ms = RAFT_SIM_ELECTION_MS,
 		.turn_ms = member->sim->turn_ms,
+		.sync_ms = sync_ms,
 		.vote_guard_ms = member->sim->vote_guard_ms,
 		.stall_ms = member->sim->stall_ms,
 		.on_fail = on_fail,

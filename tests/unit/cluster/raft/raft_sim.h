@@ -120,6 +120,7 @@ struct raft_sim {
 	unsigned vote_guard_ms;
 	unsigned stall_ms;
 	unsigned turn_ms; /* guard_turn.c; 0: raft's own times */
+	unsigned sync_ms; /* as the members believe; no disk takes it */
 	bool pre_vote;
 	unsigned members; /* ids 1 to this */
 	struct raft_sim_member member[RAFT_SIM_MEMBERS_MAX + 1];

@@ -94,6 +94,30 @@ Test(guard_turn, the_next_voter_stands_if_the_log_of_the_first_is_too_short)
 	end(sim);
 }
 
+/* Such a candidate gets its pre-votes from a third voter, whose slow disk delays each real vote. */
+Test(guard_turn, the_new_terms_of_a_refused_candidate_do_not_keep_a_voter_from_standing)
+{
+	struct raft_sim *sim = begin(3);
+	const struct raft *voter = &sim->member[3].raft;
+	bool has_stood = false;
+
+	sim->sync_ms = 10;
+	raft_sim_crash(sim, 1);
+	raft_sim_crash(sim, 2);
+	tell_gone(sim, 3, 1);
+	for (unsigned i = 0; i < 10 && !has_stood; i++) {
+		raft_term term = voter->current_term + 1;
+
+		raft_sim_tell_vote(
+			sim, 3, 2, &(struct raft_request_vote){.term = term, .candidate_id = 2});
+		cr_assert(voter->current_term == term && voter->voted_for == 0);
+		raft_sim_run(sim, RAFT_SIM_ELECTION_MS / 2);
+		has_stood = voter->state == RAFT_CANDIDATE;
+	}
+	cr_assert(has_stood);
+	end(sim);
+}
+
 Test(guard_turn, voters_that_know_of_the_leaders_end_elect_at_once)
 {
 	struct raft_sim *sim = begin(3);
