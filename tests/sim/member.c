@@ -9,6 +9,7 @@
 #include "cluster/net/keyring_file.h"
 #include "cluster/offline/found.h"
 #include "cluster/member/impl.h"
+#include "cluster/wal/wal_impl.h"
 #include "systemd/member/module.h"
 #include "origin.h"
 #include "sim/world/inode.h"
@@ -345,12 +346,19 @@ static bool ended_at_start(struct sim_member *member)
 	return true;
 }
 
+/* All groups share the log. 0: it is closed, so its mark has all records. */
+static uint64_t durable_lsn_of(const struct sim_member *member)
+{
+	const struct blx__wal *wal = blx__group_info(member->node->group)->wal;
+
+	return wal != NULL ? wal->confirmed_lsn : 0;
+}
+
 /* A turned bit in the last write before a crash looks like a torn write, and the log is cut there.
  * The library cannot tell, so such a member counts as one that has lost its disk. */
 static bool has_lost_its_end(struct sim_member *member)
 {
-	bool has_lost = member->has_rotted && blx__raft_last(blx__group_raft(member->node->group)) <
-						      member->durable_index;
+	bool has_lost = member->has_rotted && durable_lsn_of(member) < member->durable_lsn;
 
 	member->has_rotted = false;
 	if (has_lost) {
@@ -442,9 +450,7 @@ void sim_member_end(struct sim_member *member, enum sim_end how)
 	sim_tell(
 		member->env.world, member->name, how == SIM_END_KILL ? "is killed" : "loses power");
 	sim_member_note_met(member);
-	if (member->state == SIM_MEMBER_UP && blx__group_raft(member->node->group) != NULL) {
-		member->durable_index = blx__raft_stored(blx__group_raft(member->node->group));
-	}
+	member->durable_lsn = durable_lsn_of(member);
 	end_process(member, how);
 	ended(member);
 }

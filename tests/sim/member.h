@@ -36,18 +36,18 @@ struct sim_member {
 	enum sim_member_state state;
 	struct blx__node *node;
 	unsigned incarnation;
-	unsigned met;           /* bits: who of the founders remembers its data directory */
-	bool removed;           /* by an operator: another may join under its name */
-	uint64_t released_id;   /* at that removal, if every group had to give it up; else 0 */
-	bool ghost;             /* made anew under the identity of one whose disk was lost */
-	bool hurt;              /* its disk has been at fault: it may stop by itself */
-	bool newer;             /* this run is of a later version, formats.h */
-	bool newer_next;        /* and so is the next one */
-	bool outdated;          /* it may be older than the cluster, and stop by itself for that */
-	bool damaged;           /* what its disk holds was damaged: it may refuse to start */
-	bool has_rotted;        /* since it last ran */
-	uint64_t durable_index; /* of the system group's log, when it last ran */
-	bool went_back;         /* its disk has: it may raise that alert */
+	unsigned met;         /* bits: who of the founders remembers its data directory */
+	bool removed;         /* by an operator: another may join under its name */
+	uint64_t released_id; /* at that removal, if every group had to give it up; else 0 */
+	bool ghost;           /* made anew under the identity of one whose disk was lost */
+	bool hurt;            /* its disk has been at fault: it may stop by itself */
+	bool newer;           /* this run is of a later version, formats.h */
+	bool newer_next;      /* and so is the next one */
+	bool outdated;        /* it may be older than the cluster, and stop by itself for that */
+	bool damaged;         /* what its disk holds was damaged: it may refuse to start */
+	bool has_rotted;      /* since it last ran */
+	uint64_t durable_lsn; /* of its log, when it last ran */
+	bool went_back;       /* its disk has: it may raise that alert */
 	bool has_watermark;
 	bool changed; /* role, leader or failure changed since last looked at */
 	bool leads;
