@@ -57,9 +57,10 @@ static void judge_record(struct sim_availability *judge, const struct sim_claim 
 	struct sim_vm *vm = &judge->cluster->vms->list[of_service->unit];
 	struct sim_claim claim = *of_service;
 
-	if (claim.service->migration[0] != '\0') {
+	if (claim.service->migration[0] != '\0' || claim.service->epoch > vm->token) {
 		vm->migrating_ns = judge->cluster->world->now_ns;
 	}
+	vm->token = claim.service->epoch > vm->token ? claim.service->epoch : vm->token;
 	if (sim_record_read(claim.member, BLX_RECORD_VM, claim.name, &record) == 0 ||
 		record.state != BLX_VM_RUNNING) {
 		return;

@@ -302,6 +302,7 @@ foreach name, how : {
   'suspension': [['--services', '--checks', '--faults=suspend'], true],
   'colocation': [['--services', '--colocation'], true],
   'vms': [['--vms'], true],
+  'sharded-vms': [['--groups', '--vms'], false],
   'rules': [['--rules'], true],
   'upgrade': [['--upgrade'], true],
   'rebuilds': [['--groups', '--restores'], false],

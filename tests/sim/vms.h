@@ -145,7 +145,8 @@ struct sim_vm {
 	uint64_t ended_ns; /* when a guest last stopped running, or was paused */
 	uint64_t fault_ns; /* the end of the last fault of its runners, units, processes or helpers
 			    */
-	uint64_t migrating_ns; /* when the leader's record last named a migration */
+	uint64_t migrating_ns; /* when the leader's record last named a migration, or a new token */
+	int64_t token;         /* the greatest of its service so far */
 	uint64_t sent_boot; /* of the last copy that was sent; 0: a fault has ended a process since
 			     */
 	uint64_t old_boot;  /* the last one before a restart was requested; 0: none, or that has
