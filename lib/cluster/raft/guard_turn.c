@@ -16,7 +16,7 @@
  * - A term and a vote are written by the candidate, and then by each voter. With slow disks that
  *   takes longer than an election timeout, and each new term would void the votes of the last one.
  *   So in a term without a leader, the timers first stand still for those syncs. A new term does
- * not restart them, or a candidate that cannot win would keep the others from standing.
+ *   not restart them, or a candidate that cannot win would keep the others from standing.
  * - Among far voters, the next one waits two round trips if that is longer. The pre-vote and the
  *   request for its vote need one and a half to reach it.
  * - Silence begins half a heartbeat after the leader's next message was due, because a busy host
