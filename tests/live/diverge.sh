@@ -159,6 +159,18 @@ member learner
 until_true 20 has learner /second8
 until_true 20 same_status one learner hash
 
+echo "== while its log is the shorter one, its learner stops for that"
+down TERM one
+keep_image one
+member one
+ready one
+put one /gone{1..8}
+until_true 20 has learner /gone8
+down TERM one
+restore one
+member one
+stops learner "is committed here, but the leader's log ends at"
+
 echo "== a founder that has joined again does not lead alone with its first directory"
 found first
 member first

@@ -8,6 +8,7 @@
 
 #include "cluster/group/impl.h"
 #include "cluster/group/version.h"
+#include "cluster/net/echoes.h"
 #include "core/base/assert.h"
 #include "core/base/codec.h"
 #include "core/base/log_event.h"
@@ -110,10 +111,29 @@ static void judge_own(struct blx__group *group)
 	}
 }
 
+/* A leader has all committed entries. So one whose log ends below the commit index here has lost
+ * entries, unless its frame is older than that index. Terms do not show the loss if a sole voter
+ * uses one again. */
+static void judge_short_log(struct blx__group *group)
+{
+	struct blx__short_log *log = &group->compare.short_log;
+	blx_error why = BLX_ERROR_INIT;
+
+	if (log->leader == 0 || !blx__echoes_confirm_link(group->info.peers, log->leader)) {
+		return;
+	}
+	log->leader = 0;
+	(void)blx__error_set(&why, BLX_ECORRUPT,
+		"entry %" PRIu64 " is committed here, but the leader's log ends at %" PRIu64,
+		log->commit, log->last);
+	blx__divergence_stop(group, BLX__DIVERGED_LOG, why.message);
+}
+
 void blx__compare_poll(struct blx__group *group)
 {
 	struct blx__compare *compare = &group->compare;
 
+	judge_short_log(group);
 	if (compare->wanted == 0 || blx__group_inside(group).meta->index < compare->wanted) {
 		return;
 	}
@@ -125,37 +145,21 @@ void blx__compare_poll(struct blx__group *group)
 	compare->wanted = 0;
 }
 
-/* A leader has all committed entries, and its frames arrive in order. So one whose log ends below
- * the commit index here has lost entries. Terms do not show that if a sole voter uses one again. */
-static bool check_leader_log(struct blx__group *group, uint64_t last)
-{
-	uint64_t commit = blx__raft_committed(group->info.raft);
-	blx_error why = BLX_ERROR_INIT;
-
-	commit = commit > group->replayed ? commit : group->replayed;
-	if (last >= commit) {
-		return true;
-	}
-	(void)blx__error_set(&why, BLX_ECORRUPT,
-		"entry %" PRIu64 " is committed here, but the leader's log ends at %" PRIu64,
-		commit, last);
-	blx__divergence_stop(group, BLX__DIVERGED_LOG, why.message);
-	return false;
-}
-
 static void hear_ask(struct blx__group *group, uint64_t from, const struct message *message)
 {
 	struct blx__compare *compare = &group->compare;
+	uint64_t commit = blx__raft_committed(group->info.raft);
 
-	if (!check_leader_log(group, message->last)) {
-		return;
-	}
-	if (compare->wanted == 0 || compare->asker != from) {
+	commit = commit > group->replayed ? commit : group->replayed;
+	if (message->last < commit) {
+		compare->short_log = (struct blx__short_log){
+			.leader = from, .last = message->last, .commit = commit};
+	} else if (compare->wanted == 0 || compare->asker != from) {
 		compare->wanted = message->digest.index;
 		compare->asker = from;
 		blx__compare_applied(group);
-		blx__compare_poll(group);
 	}
+	blx__compare_poll(group);
 }
 
 static void hear_verdict(struct blx__group *group, const struct blx__digest *agreed)
@@ -343,6 +347,9 @@ void blx__compare_on_link(struct blx__group *group, uint64_t id)
 
 	if (answer != NULL) {
 		*answer = round->answers[--round->count];
+	}
+	if (group->compare.short_log.leader == id) {
+		group->compare.short_log.leader = 0;
 	}
 }
 

@@ -48,6 +48,13 @@ struct blx__compare_round {
 	struct blx__compare_answer answers[BLX__MEMBERS_MAX];
 };
 
+/* A leader's word that its log ends below the commit index here. */
+struct blx__short_log {
+	uint64_t leader; /* 0: none has said so over its present connection */
+	uint64_t last;
+	uint64_t commit;
+};
+
 /* Zeroed: nothing was compared. */
 struct blx__compare {
 	/* The index that a leader has asked for; 0: none. A replica that lags keeps the oldest
@@ -57,13 +64,14 @@ struct blx__compare {
 	struct blx__digest own;     /* the last one taken for a question */
 	struct blx__digest verdict; /* for wanted or own, until both are compared */
 	uint64_t disputed_term;     /* in which this leader's last round ended in a dispute */
+	struct blx__short_log short_log;
 	struct blx__compare_round round;
 };
 
 /* Call after each change of the machine. Does not call raft. */
 void blx__compare_applied(struct blx__group *group);
 
-/* Answers a question whose digest was taken. Call outside of raft. */
+/* Answers a question whose digest was taken, and judges a short log. Call outside of raft. */
 void blx__compare_poll(struct blx__group *group);
 
 /* Call once in an election timeout. */

@@ -5,22 +5,39 @@
 #include "core/base/codec.h"
 #include "core/base/time.h"
 
+static void ask(struct peer *peer)
+{
+	uint64_t now = blx__mono_ns(peer->peers->opts.env);
+	struct blx__frame frame = {.kind = BLX__KIND_ECHO, .id = now};
+	struct blx__echo *echo = &peer->echo;
+
+	if ((!echo->is_awaited || now - echo->asked_ns >= BLX__NS_PER_S) && peer->conn != NULL &&
+		blx__conn_send(peer->conn, &frame) == 0) {
+		echo->asked_ns = now;
+		echo->is_awaited = true;
+	}
+}
+
 void blx__echoes_ask(struct blx__peers *peers)
 {
-	uint64_t now = blx__mono_ns(peers->opts.env);
-	struct blx__frame frame = {.kind = BLX__KIND_ECHO, .id = now};
 	struct blx__list *link;
 
 	blx__list_foreach (link, &peers->list) {
-		struct blx__echo *echo = &peer_of(link)->echo;
-		struct blx__conn *conn = peer_of(link)->conn;
-
-		if ((!echo->is_awaited || now - echo->asked_ns >= BLX__NS_PER_S) && conn != NULL &&
-			blx__conn_send(conn, &frame) == 0) {
-			echo->asked_ns = now;
-			echo->is_awaited = true;
-		}
+		ask(peer_of(link));
 	}
+}
+
+bool blx__echoes_confirm_link(struct blx__peers *peers, uint64_t id)
+{
+	struct peer *peer = blx__peer_find(peers, id);
+
+	if (peer == NULL || peer->conn == NULL) {
+		return false;
+	}
+	if (!peer->echo.has_returned) {
+		ask(peer);
+	}
+	return peer->echo.has_returned;
 }
 
 static void take_reply(struct blx__env *env, struct blx__echo *echo, const struct blx__frame *frame)
@@ -34,6 +51,7 @@ static void take_reply(struct blx__env *env, struct blx__echo *echo, const struc
 	wall_ms = wall_ms < BLX__TIME_MAX_MS ? wall_ms : BLX__TIME_MAX_MS;
 	echo->is_awaited = false;
 	echo->is_known = true;
+	echo->has_returned = true;
 	echo->trip_ns = blx__mono_ns(env) - echo->asked_ns;
 	echo->offset_ms =
 		(int64_t)(wall_ms + echo->trip_ns / 2 / BLX__NS_PER_MS) - blx__wall_ms(env);

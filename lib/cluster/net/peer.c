@@ -255,6 +255,7 @@ static void link_made(struct peer *peer, struct blx__conn *conn, const struct bl
 	peer->asked_ns = 0;
 	peer->made_ns = blx__mono_ns(peers->opts.env);
 	peer->heard_ns = peer->made_ns;
+	peer->echo.is_awaited = peer->echo.has_returned = false;
 	peer->echo.clock_ms = hello->time_ms < 0                  ? 0
 			      : hello->time_ms < BLX__TIME_MAX_MS ? hello->time_ms
 								  : BLX__TIME_MAX_MS;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/net/peers.h"
 
+#include "cluster/net/echoes.h"
 #include "support/test.h"
 #include "trio.h"
 
@@ -60,6 +61,27 @@ PEERS_TEST(all_members_of_a_configuration_find_each_other_by_one_connection_each
 	cr_assert_eq(members[1].lost[2], 0);
 	cr_assert_gt(blx__peers_heard_ns(members[1].peers, 2), 0);
 	cr_assert_eq(blx__peers_heard_ns(members[1].peers, 9), 0);
+}
+
+PEERS_TEST(each_connection_is_confirmed_by_an_answer_of_its_own)
+{
+	configure_all();
+	settle();
+	cr_assert_not(blx__echoes_confirm_link(members[1].peers, 2));
+	settle();
+	cr_assert(blx__echoes_confirm_link(members[1].peers, 2));
+
+	blx__peers_break(members[1].peers, 2, "is a test");
+	settle();
+	cr_assert_eq(members[1].links[2], 2);
+	cr_assert_not(blx__echoes_confirm_link(members[1].peers, 2));
+	settle();
+	cr_assert(blx__echoes_confirm_link(members[1].peers, 2));
+
+	stop(2);
+	settle();
+	cr_assert_not(blx__echoes_confirm_link(members[1].peers, 2));
+	cr_assert_not(blx__echoes_confirm_link(members[1].peers, 9));
 }
 
 PEERS_TEST(where_only_the_smaller_id_knows_the_other_it_dials_and_is_let_in)
