@@ -5,7 +5,9 @@
  *
  * An entry keeps its numbers until its unit is down and is not to run. A unit starts only with
  * numbers that no other entry keeps, and that its record has. So the record publishes what the
- * program has got, and a restarted member finds the numbers of the units that run.
+ * program has got, and a restarted member finds the numbers of the units that run. An entry that
+ * changes its numbers also keeps the earlier ones until its unit is up, because somebody else may
+ * start the unit with those.
  */
 #include "workload/host/run/agent_impl.h"
 
@@ -103,14 +105,19 @@ static bool knows_all_numbers(const struct blx__agent *agent)
 	return true;
 }
 
-static bool has_number(const struct blx__agent_assigned *assigned, uint16_t number)
+static bool is_among(const struct blx__port *ports, size_t count, uint16_t number)
 {
-	for (size_t i = 0; i < assigned->count; i++) {
-		if (assigned->ports[i].number == number) {
+	for (size_t i = 0; i < count; i++) {
+		if (ports[i].number == number) {
 			return true;
 		}
 	}
 	return false;
+}
+
+static bool has_number(const struct blx__agent_assigned *assigned, uint16_t number)
+{
+	return is_among(assigned->ports, assigned->count, number);
 }
 
 static bool declares_number(const struct blx__agent_assigned *assigned, uint16_t number)
@@ -123,7 +130,16 @@ static bool declares_number(const struct blx__agent_assigned *assigned, uint16_t
 	return false;
 }
 
-/* A service that arrives with a number in its record yields to one that has it here. */
+/* A service that arrives with a number in its record yields to one that has it here. So only the
+ * keeper of a number overrules the claim of a record. */
+static bool claims_number(const struct blx__agent_assigned *other, uint16_t number, bool is_kept)
+{
+	if (has_number(other, number)) {
+		return other->is_exclusive || !is_kept;
+	}
+	return !is_kept && is_among(other->earlier, other->earlier_count, number);
+}
+
 static bool is_spoken_for(const struct blx__agent_entry *entry, uint16_t number)
 {
 	const struct blx__list *entries = &entry->agent->entries;
@@ -133,8 +149,7 @@ static bool is_spoken_for(const struct blx__agent_entry *entry, uint16_t number)
 		const struct blx__agent_entry *other = entry_of(at);
 
 		if (declares_number(&other->assigned, number) ||
-			(other != entry && has_number(&other->assigned, number) &&
-				(other->assigned.is_exclusive || !is_own))) {
+			(other != entry && claims_number(&other->assigned, number, is_own))) {
 			return true;
 		}
 	}
@@ -216,6 +231,10 @@ static bool choose(struct blx__agent_entry *entry, const struct blx__service *se
 {
 	struct blx__agent_assigned chosen = entry->assigned;
 
+	if (chosen.earlier_count == 0) {
+		chosen.earlier_count = chosen.count;
+		memcpy(chosen.earlier, chosen.ports, sizeof chosen.earlier);
+	}
 	chosen.count = 0;
 	memset(chosen.ports, 0, sizeof chosen.ports);
 	for (size_t i = 0; entry->assigned.has_auto && i < service->ports_count; i++) {
@@ -248,11 +267,15 @@ void blx__agent_assign_observe(struct blx__agent_entry *entry, struct blx__agent
 
 	if (!blx__agent_wish_is_to_run(&entry->wish)) {
 		if (blx__agent_is_down(entry) && !entry->start.busy) {
-			assigned->count = 0;
+			assigned->count = assigned->earlier_count = 0;
 			assigned->is_exclusive = false;
 		}
 	} else if (assigned->count > 0 && entry->state.set_up == entry->wish.epoch) {
 		assigned->is_exclusive = true; /* this process has bound a unit that it has found */
+		if (assigned->is_recorded && !entry->start.busy &&
+			blx__unit_is_up(&entry->status)) {
+			assigned->earlier_count = 0;
+		}
 	}
 	view->lacks_numbers = assigned->has_auto || assigned->count > 0 || assigned->is_exclusive;
 }

@@ -73,7 +73,10 @@ struct blx__agent_assigned {
 	size_t count;
 	struct blx__port ports[BLX__PORTS_MAX];
 	uint16_t fixed[BLX__PORTS_MAX]; /* that the service declares; 0: none */
-	bool has_auto;                  /* the service has such ports */
+	/* Those from before the last choice, until the unit is up. Its variables may have them. */
+	size_t earlier_count;
+	struct blx__port earlier[BLX__PORTS_MAX];
+	bool has_auto;     /* the service has such ports */
 	bool is_exclusive; /* no other unit has started with them; false: they are only the record's
 			    */
 	bool is_recorded;  /* the record has exactly these */
