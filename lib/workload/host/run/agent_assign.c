@@ -6,8 +6,8 @@
  * An entry keeps its numbers until its unit is down and is not to run. A unit starts only with
  * numbers that no other entry keeps, and that its record has. So the record publishes what the
  * program has got, and a restarted member finds the numbers of the units that run. An entry that
- * changes its numbers also keeps the earlier ones until its unit is up, because somebody else may
- * start the unit with those.
+ * changes its numbers also keeps the earlier ones until its unit is up, because a start by hand
+ * would still use those.
  */
 #include "workload/host/run/agent_impl.h"
 
