@@ -7,7 +7,8 @@
  * an endpoint for each of its ports, or one with the port 0 if it has none. Its address is the
  * first of: its floating address, the label "service-address" of its node, and the host of that
  * node's member. Instances whose verdict is Ready are listed (blx_service_verdict()), and if there
- * is none, those that are Unconfirmed. Their "unreachable_ports" (record.h) are left out.
+ * is none, those that are Unconfirmed. An outdated replica prefers those that it last knew as
+ * Ready. Their "unreachable_ports" (record.h) are left out.
  *
  * By default all answers come from the replica of the client's member, and need no quorum.
  * blx_staleness_get() tells whether that replica is outdated. Until the member has caught up after

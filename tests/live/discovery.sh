@@ -139,12 +139,18 @@ until_true 10 has_records 127.0.0.1 "$second.service.blixard"
 host_on 1 node label n2 service-address=10.79.0.2 >/dev/null
 
 echo "-- a silent node is left out, and the answers outlast the quorum"
+host_on 1 config set health.failed_after 1h >/dev/null # so that n3 keeps its copy
 net_cut 3
 until_true 20 has_records "10.79.0.1 10.79.0.2" app.service.blixard
 net_cut 2
 has_no_quorum() { ! host_on 1 --timeout 1s svc endpoints app --consistent; }
 until_true 20 has_no_quorum
 has_records "10.79.0.1 10.79.0.2" app.service.blixard || fail "$(ask app.service.blixard)"
+is_stale() { [[ $(ask app.service.blixard) == *"Stale Answer"* ]]; }
+until_true 20 is_stale
+has_records "10.79.0.1 10.79.0.2" app.service.blixard || fail "outdated: $(ask app.service.blixard)"
+prints svc-endpoints host_on 1 svc endpoints app -o json
+jq -e '.stale and ([.endpoints[].node] | unique) == ["n1", "n2"]' <<<"$printed" >/dev/null || fail "n3 is back"
 expect 0 10.79.0.2 host_on 1 svc endpoints app
 expect 0 10.79.0.2:9000 get -H "Authorization: Bearer $(cat "$dir/token")" http://127.0.0.1:8500/api/targets
 

@@ -181,10 +181,9 @@ static inline uint32_t blx__verdicts_check_group(struct verdicts *verdicts, cons
 	return BLX_VERDICT_OUTDATED;
 }
 
-/* Returns the enum blx_verdict of this very record. flags are added to those of all services.
- * ret_cause may be NULL. */
-static inline int blx__verdicts_of_record(struct verdicts *verdicts, const blx_record *record,
-	uint32_t flags, char ret_cause[BLX_CAUSE_SIZE])
+/* As the next function, but as if none of the flags in ignored were set. */
+static inline int blx__verdicts_of_record_without(struct verdicts *verdicts,
+	const blx_record *record, uint32_t flags, uint32_t ignored, char ret_cause[BLX_CAUSE_SIZE])
 {
 	bool is_vm = blx_record_kind_of(record) == BLX_RECORD_VM;
 	const char *host = blx_record_text(record, is_vm ? "host_node" : "owner");
@@ -200,11 +199,20 @@ static inline int blx__verdicts_of_record(struct verdicts *verdicts, const blx_r
 	if (host[0] != '\0' && strcmp(host, verdicts->lapsed) == 0) {
 		flags |= BLX_VERDICT_LEASE_EXPIRED;
 	}
+	flags &= ~ignored;
 	if (blx_service_verdict(record, node, flags, &verdict, ret_cause, NULL) == BLX_ENOMEM) {
 		(void)blx_service_verdict(record, node, flags, &verdict, NULL, NULL);
 		(void)snprintf(ret_cause, BLX_CAUSE_SIZE, "out of memory");
 	}
 	return verdict;
+}
+
+/* Returns the enum blx_verdict of this very record. flags are added to those of all services.
+ * ret_cause may be NULL. */
+static inline int blx__verdicts_of_record(struct verdicts *verdicts, const blx_record *record,
+	uint32_t flags, char ret_cause[BLX_CAUSE_SIZE])
+{
+	return blx__verdicts_of_record_without(verdicts, record, flags, 0, ret_cause);
 }
 
 /* Returns whether that verdict of this very record is Down only because a start takes its time. */

@@ -19,6 +19,15 @@
 #define PAGE_ENTRIES   128
 #define DIGITS         "0123456789"
 
+/* How likely an instance serves. Each service is listed with only its instances of the best rank.
+ */
+enum rank {
+	RANK_READY,
+	RANK_WAS_READY, /* Unconfirmed only because the replica is outdated */
+	RANK_DOUBTED,   /* Unconfirmed already by what the replica knows */
+	RANKS           /* as a rank: the instance is not listed */
+};
+
 struct search {
 	struct resolver *resolver;
 	const char *port_name;
@@ -28,8 +37,7 @@ struct search {
 	struct verdicts verdicts;
 	bool is_unsynced;  /* a read has found a replica that was never current */
 	json_t *addresses; /* of the nodes, by name */
-	json_t *rows;
-	json_t *doubtful; /* the rows of instances whose verdict is Unconfirmed */
+	json_t *rows[RANKS];
 	json_t *ports; /* of the instances, ready or not; NULL: none was read, or no port is asked
 			*/
 };
@@ -37,6 +45,16 @@ struct search {
 static int fail_memory(blx_error *error)
 {
 	return blx__error_set(error, BLX_ENOMEM, "find endpoints: out of memory");
+}
+
+static size_t rows_count(const struct search *search)
+{
+	size_t count = 0;
+
+	for (enum rank rank = RANK_READY; rank < RANKS; rank++) {
+		count += json_array_size(search->rows[rank]);
+	}
+	return count;
 }
 
 static const blx_read_opts *read_opts(struct search *search)
@@ -167,7 +185,7 @@ static bool lags_in_group(const struct search *search)
 {
 	const json_t *shards = json_object_get(search->resolver->status, "shards");
 
-	return search->verdicts.has_outdated && json_array_size(search->rows) == 0 &&
+	return search->verdicts.has_outdated && json_array_size(search->rows[RANK_READY]) == 0 &&
 	       json_integer_value(json_object_get(shards, "lagging")) > 0;
 }
 
@@ -177,7 +195,7 @@ static int outdated_refuse(const struct search *search, int code)
 	const struct resolver *resolver = search->resolver;
 	bool is_stale = resolver->staleness.is_stale;
 	bool lags = is_stale ? resolver->staleness.has_leader : lags_in_group(search);
-	bool is_empty = json_array_size(search->rows) + json_array_size(search->doubtful) == 0;
+	bool is_empty = rows_count(search) == 0;
 	const char *why = NULL;
 
 	if (code != 0 && code != BLX_ENOENT) {
@@ -249,7 +267,7 @@ static bool is_unreachable(const blx_record *record, const char *port_name)
 }
 
 static int row_add(struct search *search, const char *instance, const blx_record *record,
-	int verdict, const char *port_name, json_int_t port)
+	enum rank rank, const char *port_name, json_int_t port)
 {
 	const char *owner = string_of(record, "owner");
 	const char *own = string_of(
@@ -260,7 +278,7 @@ static int row_add(struct search *search, const char *instance, const blx_record
 		(search->port_name != NULL && strcmp(port_name, search->port_name) != 0)) {
 		return 0;
 	}
-	return json_array_append_new(verdict == BLX_VERDICT_READY ? search->rows : search->doubtful,
+	return json_array_append_new(search->rows[rank],
 		       json_pack("{s:o, s:o, s:s, s:s%, s:s, s:I}", "service",
 			       blx__json_escaped(service_of(instance, record)), "instance",
 			       blx__json_escaped(instance), "node", owner, "address", address,
@@ -291,7 +309,7 @@ static int ports_check(const struct search *search, const char *name)
 	char known[BLX_ERROR_MESSAGE_SIZE / 2] = "";
 
 	if (search->ports == NULL || json_object_get(search->ports, search->port_name) != NULL ||
-		json_array_size(search->rows) + json_array_size(search->doubtful) > 0) {
+		rows_count(search) > 0) {
 		return 0;
 	}
 	for (void *at = json_object_iter(search->ports); at != NULL;
@@ -314,11 +332,12 @@ static uint64_t unconfirmed_ms(const struct resolver *resolver)
 	return age_ms < resolver->staleness.age_ms ? age_ms : resolver->staleness.age_ms;
 }
 
-static int verdict_of(struct search *search, const char *name, const blx_record *record)
+static enum rank rank_of(struct search *search, const char *name, const blx_record *record)
 {
 	const struct resolver *resolver = search->resolver;
 	const blx_record *node;
 	uint32_t flags = 0;
+	int verdict;
 
 	search->verdicts.opts = *read_opts(search);
 	/* Without a quorum, no host has renewed its lease since a leader last confirmed the
@@ -331,7 +350,13 @@ static int verdict_of(struct search *search, const char *name, const blx_record 
 				: 0;
 	}
 	flags |= blx__verdicts_check_group(&search->verdicts, name);
-	return blx__verdicts_of_record(&search->verdicts, record, flags, NULL);
+	verdict = blx__verdicts_of_record_without(
+		&search->verdicts, record, flags, BLX_VERDICT_OUTDATED, NULL);
+	if (verdict != BLX_VERDICT_READY) {
+		return verdict == BLX_VERDICT_UNCONFIRMED ? RANK_DOUBTED : RANKS;
+	}
+	return ((flags | search->verdicts.flags) & BLX_VERDICT_OUTDATED) != 0 ? RANK_WAS_READY
+									      : RANK_READY;
 }
 
 /* Returns the ports with their fixed or assigned numbers. One that has no number yet stays 0.
@@ -368,14 +393,14 @@ static int instance_add(
 	json_t *ports;
 	json_t *port;
 	bool has_number = false;
-	int verdict = verdict_of(search, instance, record);
+	enum rank rank = rank_of(search, instance, record);
 	int rv = ports_note(search, record);
 
 	if (rv == 0 && search->verdicts.error.code != 0) {
 		blx__error_copy(search->error, &search->verdicts.error);
 		return search->verdicts.error.code;
 	}
-	if (rv != 0 || (verdict != BLX_VERDICT_READY && verdict != BLX_VERDICT_UNCONFIRMED)) {
+	if (rv != 0 || rank == RANKS) {
 		return rv;
 	}
 	ports = numbers_of(record);
@@ -385,12 +410,12 @@ static int instance_add(
 	{
 		if (rv == 0 && json_integer_value(port) != 0) {
 			has_number = true;
-			rv = row_add(search, instance, record, verdict, port_name,
+			rv = row_add(search, instance, record, rank, port_name,
 				json_integer_value(port));
 		}
 	}
 	if (rv == 0 && !has_number && !needs_ports) {
-		rv = row_add(search, instance, record, verdict, "", 0);
+		rv = row_add(search, instance, record, rank, "", 0);
 	}
 	json_decref(ports);
 	return rv;
@@ -493,22 +518,25 @@ static int by_instance(const void *a, const void *b)
  * rows to keep; NULL: out of memory. */
 static json_t *rows_choose(const struct search *search)
 {
-	json_t **all = calloc(json_array_size(search->rows) + json_array_size(search->doubtful) + 1,
-		sizeof(json_t *));
-	json_t *served = json_object();
+	json_t **all = calloc(rows_count(search) + 1, sizeof(json_t *));
+	json_t *best = json_object(); /* the ranks, by service */
 	json_t *rows = json_array();
-	int failed = all == NULL || served == NULL || rows == NULL;
+	int failed = all == NULL || best == NULL || rows == NULL;
 	size_t count = 0;
 	json_t *row;
 	size_t i;
 
-	for (i = 0; !failed && (row = json_array_get(search->rows, i)) != NULL; i++) {
-		failed = json_object_set(served, blx__field_string(row, "service"), json_null());
-		all[count++] = row;
-	}
-	for (i = 0; !failed && (row = json_array_get(search->doubtful, i)) != NULL; i++) {
-		if (json_object_get(served, blx__field_string(row, "service")) == NULL) {
-			all[count++] = row;
+	for (enum rank rank = RANK_READY; rank < RANKS; rank++) {
+		for (i = 0; !failed && (row = json_array_get(search->rows[rank], i)) != NULL; i++) {
+			const char *service = blx__field_string(row, "service");
+			const json_t *known = json_object_get(best, service);
+
+			if (known == NULL) {
+				failed = json_object_set_new(best, service, json_integer(rank));
+			}
+			if (known == NULL || json_integer_value(known) == rank) {
+				all[count++] = row;
+			}
 		}
 	}
 	if (!failed) {
@@ -518,7 +546,7 @@ static json_t *rows_choose(const struct search *search)
 		failed = json_array_append(rows, all[i]);
 	}
 	free((void *)all);
-	json_decref(served);
+	json_decref(best);
 	if (failed) {
 		json_decref(rows);
 		return NULL;
@@ -549,6 +577,7 @@ int blx__resolve(struct resolver *resolver, const char *name, const char *port_n
 		.deadline_ms = blx__timeout_begin(opts->timeout_ms),
 		.error = error,
 		.verdicts = {.client = resolver->client}};
+	bool has_memory;
 	bool is_found;
 	int rv;
 
@@ -558,11 +587,12 @@ int blx__resolve(struct resolver *resolver, const char *name, const char *port_n
 			"\"%.80s\": the name of a service has 1 to 63 bytes, and no slash", name);
 	}
 	search.addresses = json_object();
-	search.rows = json_array();
-	search.doubtful = json_array();
-	rv = search.addresses != NULL && search.rows != NULL && search.doubtful != NULL
-		     ? staleness_refresh(&search)
-		     : fail_memory(error);
+	has_memory = search.addresses != NULL;
+	for (enum rank rank = RANK_READY; rank < RANKS; rank++) {
+		search.rows[rank] = json_array();
+		has_memory = has_memory && search.rows[rank] != NULL;
+	}
+	rv = has_memory ? staleness_refresh(&search) : fail_memory(error);
 	if (rv == 0) {
 		search.is_unsynced =
 			resolver->staleness.is_stale && resolver->staleness.age_ms == UINT64_MAX;
@@ -578,8 +608,9 @@ int blx__resolve(struct resolver *resolver, const char *name, const char *port_n
 	blx__verdicts_finish(&search.verdicts);
 	json_decref(search.ports);
 	json_decref(search.addresses);
-	json_decref(search.rows);
-	json_decref(search.doubtful);
+	for (enum rank rank = RANK_READY; rank < RANKS; rank++) {
+		json_decref(search.rows[rank]);
+	}
 	return rv;
 }
 
