@@ -26,7 +26,7 @@ from pathlib import Path
 from memory import Memory, read_fingerprint
 from progress import Progress
 from report import Report, Result, Step
-from selection import ALONE, IDLE, OTHER, WAITING, Lane, Test, bare_name, list_targets, read_tests
+from selection import ALONE, IDLE, LAST, OTHER, WAITING, Lane, Test, bare_name, list_targets, read_tests
 
 AT_IDLE_PRIORITY = str(Path(__file__).resolve().with_name("idle"))
 # With -O2 and full debug information, the sanitizers take more than twice as long to compile. Their reports
@@ -169,7 +169,7 @@ class Run:
     def run_lanes(self, build: Build, *lanes: Lane) -> None:
         for lane in lanes:
             if tests := build.tests_of(lane):
-                if lane in (ALONE, WAITING):
+                if lane in (ALONE, WAITING, LAST):
                     # Otherwise the kernel writes gigabytes of the builds during some test, whose syncs then wait.
                     subprocess.run(["sync", "-f", build.folder], check=True)
                 self.meson_test(build, lane, tests, [test.name for test in tests])
@@ -198,6 +198,8 @@ class Run:
             other_lanes.result()
             for build in builds[1:]:
                 self.run_lanes(build, ALONE, WAITING)
+            for build in builds:
+                self.run_lanes(build, LAST)
             for future in idle_lanes:
                 future.result()
 

@@ -23,6 +23,8 @@ class Lane:
 
 # Tests that bound a time or load the machine. Only work of idle priority runs beside them.
 ALONE = Lane("alone", "tests that run alone", 1, 1)
+# Those of them that only the tier "all" has. They take hours, and a failure elsewhere would waste these.
+LAST = Lane("last", "long tests that run alone", 1, 1)
 # Live tests that mostly wait.
 WAITING = Lane("waiting", "live tests", 2 * CORES + 1, 2)
 # Tests that do not depend on real time. They get the CPU time that the other lanes leave. Most are short,
@@ -75,7 +77,7 @@ class Test:
         if self.suites & IDLE_SUITES or (self.name.startswith(IDLE_PREFIXES) and self.name not in NOT_IDLE):
             return IDLE
         if not self.is_parallel:
-            return ALONE
+            return LAST if "all" in self.suites else ALONE
         return WAITING if "live" in self.suites else OTHER
 
     @property

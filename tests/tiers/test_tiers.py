@@ -22,7 +22,7 @@ foreach name, suite : {'unit': 'unit', 'waiting': 'live', 'alone': 'live', 'sim'
     'site': 'live', 'fresh': 'sim'}
   program = custom_target(name, output: name, command: ['sh', '-c', 'test -z "$BREAK_' + name + '" && touch ' + name])
   test({'site': 'live-apply', 'fresh': 'sim-site-fresh'}.get(name, name), find_program('sh'),
-    depends: program, suite: suite, is_parallel: name != 'alone',
+    depends: program, suite: suite, is_parallel: name not in ['alone', 'long'],
     args: ['-c', ('test -e @0@ && echo @0@ $(nice) $BLX_SEED_BASE >>../ran; ' +
       'eval "${RUN_@0@:-}"; echo the cause; exit ${STATUS_@0@:-0}').format(name)])
 endforeach
@@ -80,6 +80,10 @@ class Tiers(unittest.TestCase):
     def test_all_runs_everything_and_counts_a_failure_in_the_idle_lane(self):
         output, _ = self.run_tier("5 passed, 1 failed, 1 skipped", "all", "plain", STATUS_sim="1", STATUS_long="77")
         self.assertIn("FAIL in plain: sim", output)
+
+    def test_all_runs_its_long_tests_after_the_others_of_real_time(self):
+        _, ran = self.run_tier("7 passed, 0 failed, 0 skipped", "all", "plain")
+        self.assertEqual([name for name in ran if name not in ("sim", "fresh")][-1], "long")
 
     def make_checkout(self):
         (self.tree / ".gitignore").write_text("/build*/\n/ran\n")
