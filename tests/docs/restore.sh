@@ -37,6 +37,10 @@ host_in 1 cp /etc/blixard.key /root/
 open_section "Rehearse a restore"
 run_block
 [[ $output == *"The key in blixard.key fits"* ]] || fail "the rehearsal: $output"
+# A check that is cancelled or late closes its connection without a request. That is no visit.
+read -r address port < <(host_in 1 blixard svc endpoints web -o json | jq -r '.endpoints[0] | "\(.address) \(.port)"')
+# shellcheck disable=SC2016 # Perl's variables
+outside perl -MIO::Socket::IP -e '$s = IO::Socket::IP->new(shift) or die $@; $s->shutdown(1); print <$s>' "$address:$port"
 expect 0 "visit 2 on" visit
 password=$(host_in 1 cut -d ' ' -f 2 /run/credentials/redis-server.service/password)
 host_in 1 env REDISCLI_AUTH="$password" redis-cli --rdb /root/dump.rdb
