@@ -9,8 +9,11 @@ interface.py old-command RELEASE DIR   builds the release's command, and checks 
 
 import os
 import re
+import shutil
 import subprocess
 import sys
+import tempfile
+from pathlib import Path
 
 sys.dont_write_bytecode = True
 from facts import HERE, NO_KEYS, describe, routes_of, verbs_of, verbs_without_line
@@ -80,8 +83,12 @@ def check(command, releases, is_old=False):
 def check_old_command(command, release, libraries):
     command = command or subprocess.check_output([HERE / "build.sh", release], text=True).strip()
     os.environ["LD_LIBRARY_PATH"] = libraries
-    assert f"{libraries}/libblixard.so" in run("ldd", command), "the command does not load this library"
-    check(command, [release], is_old=True)
+    # Some linkers give it a search path that overrides that variable. The path is relative to the command.
+    with tempfile.TemporaryDirectory() as work:
+        (Path(work) / "cli").mkdir()
+        command = shutil.copy(command, Path(work) / "cli")
+        assert f"{libraries}/libblixard.so" in run("ldd", command), "the command does not load this library"
+        check(command, [release], is_old=True)
 
 
 def main(mode, *words):
