@@ -67,7 +67,9 @@ def python():
 
 def python_cluster():
     wheel, library = build_wheel(), LIBRARIES / "libblixard.so.0"
-    run(sys.executable, "tests/bindings/test_python_cluster.py", wheel, library)
+    # The binding of 0.4 needs this function with any library. Debian's Python has it.
+    interpreter = sys.executable if hasattr(os, "memfd_create") else "/usr/bin/python3"
+    run(interpreter, "tests/bindings/test_python_cluster.py", wheel, library)
     if Path("tests/bindings/test_python_owners.py").exists():
         run("tests/bindings/with_member.sh", os.environ["BLIXARD"], library, sys.executable,
             "tests/bindings/test_python_owners.py", wheel)
