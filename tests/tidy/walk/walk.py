@@ -210,7 +210,8 @@ def make_command(build, touched):
             source = build.name(build.commands[word][-1])
             words[at] = build.compile(word, os.path.join(build.tree, source))
     words[words.index("-o") + 1] = program
-    subprocess.run([*words, f"-Wl,-rpath,{build.build}/lib"], check=True, cwd=build.build)
+    # Some linkers otherwise write a search path that overrides LD_LIBRARY_PATH.
+    subprocess.run([*words, f"-Wl,--enable-new-dtags,-rpath,{build.build}/lib"], check=True, cwd=build.build)
     return program
 
 
