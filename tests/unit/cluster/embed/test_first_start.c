@@ -866,9 +866,12 @@ Test(first_start, keeps_the_handle_for_a_thread_that_finish_joins, .init = begin
 static void assert_has_version(struct member *member)
 {
 	blx_value *value = NULL;
+	char text[16];
 
 	OK(blx_get(blx_node_client(member->node), "/:config/version", NULL, &value, NULL, &error));
-	cr_assert_eq(strtol(blx_value_data(value), NULL, 10), BLX__FORMAT);
+	(void)snprintf(text, sizeof text, "%.*s", (int)blx_value_len(value),
+		(const char *)blx_value_data(value));
+	cr_assert_eq(strtol(text, NULL, 10), BLX__FORMAT);
 	blx_value_free(value);
 }
 
