@@ -191,12 +191,15 @@ static void *read_on(void *data)
 		int64_t began = blx__monotonic_ms();
 		unsigned last = atomic_load(&written);
 		blx_value *value;
+		char text[16];
 		unsigned seen;
 
 		if (blx_cache_get(cache, "/app/n", &value, NULL) != 0) {
 			continue;
 		}
-		seen = (unsigned)strtoul(blx_value_data(value), NULL, 10);
+		(void)snprintf(text, sizeof text, "%.*s", (int)blx_value_len(value),
+			(const char *)blx_value_data(value));
+		seen = (unsigned)strtoul(text, NULL, 10);
 		while (last > 0 && acked_ms[last] + TTL_MS > began) {
 			last--;
 		}
