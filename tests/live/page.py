@@ -30,12 +30,16 @@ def shows(pattern, panel=None):
     print("ok:", pattern, flush=True)
 
 
-def press(label, within="body"):
-    """Gives the focus to the link or button, and presses Enter."""
+def give_focus(label, within):
     until(lambda: browser.value(
         f"[...document.querySelectorAll('{within} :is(a, button)')].some("
         f"one => one.textContent === '{label}' && (one.focus(), document.activeElement === one))"),
         lambda: f"no {label} in: {text(None)}")
+
+
+def press(label, within="body"):
+    """Gives the focus to the link or button, and presses Enter."""
+    give_focus(label, within)
     browser.type(ENTER)
 
 
@@ -97,6 +101,14 @@ assert not unreached, unreached
 roles = {(node["role"]["value"], node.get("name", {}).get("value"))
          for node in browser.tool("Accessibility.getFullAXTree")["nodes"]}
 assert {("region", "Members"), ("table", "Members"), ("columnheader", "STATE")} <= roles, roles
+
+print("-- a link keeps the focus while rows above it come and go")
+visit("Services")
+give_focus("web", "#view")
+for verb, rows in (("define", "another .* database .* web"), ("rm", "^(?!.*another)")):
+    blixard("svc", verb, "another")
+    shows(rows, "List")
+    assert browser.value("document.activeElement.hash") == "#services?name=web"
 
 print("-- a migration")
 (DIR / "hold").touch()

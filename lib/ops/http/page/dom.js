@@ -47,16 +47,25 @@ function patchNode(old, fresh) {
 	for (const {name, value} of fresh.attributes) {
 		if (old.getAttribute(name) !== value) old.setAttribute(name, value);
 	}
-	patch(old, ...fresh.childNodes);
+	patchChildren(old, [...fresh.childNodes]);
 }
 
-/** Replaces only what has changed, so that selection, focus and screen readers keep their place. */
-export function patch(parent, ...children) {
-	const fresh = [...h("div", {}, children).childNodes];
-
+function patchChildren(parent, fresh) {
 	while (parent.childNodes.length > fresh.length) parent.lastChild.remove();
 	fresh.forEach((node, i) =>
 		i < parent.childNodes.length ? patchNode(parent.childNodes[i], node) : parent.append(node));
+}
+
+/** Replaces only what has changed, so that selection and screen readers keep their place.
+ * Nodes are matched by position, so the focus must follow an element that has moved. */
+export function patch(parent, ...children) {
+	const focused = parent.contains(document.activeElement) && document.activeElement.cloneNode();
+	const isFocused = element => element.cloneNode().isEqualNode(focused);
+
+	patchChildren(parent, [...h("div", {}, children).childNodes]);
+	if (focused && !isFocused(document.activeElement)) {
+		[...parent.querySelectorAll(focused.localName)].find(isFocused)?.focus({preventScroll: true});
+	}
 }
 
 /** Returns the address of a view. Empty parameters are left out. */
