@@ -101,6 +101,8 @@ void case_client(const char *dir)
 		a_put_waits_for_the_member();
 		CHECK(await(&leads) == 0);
 		host_stop(&host, 0);
+		/* Or the next put could go into the old connection, with an unknown outcome. */
+		CHECK(blx_client_process(host.client) == 0);
 	}
 	CHECK(fd >= 0 && blx_client_fd(host.client) == fd);
 	blx_watch_free(watch);
