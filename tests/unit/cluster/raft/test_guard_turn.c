@@ -102,6 +102,8 @@ Test(guard_turn, the_new_terms_of_a_refused_candidate_do_not_keep_a_voter_from_s
 	bool has_stood = false;
 
 	sim->sync_ms = 10;
+	/* In a term without a leader it has no turn, but a time of libraft. */
+	raft_sim_expire(sim, 3, 2 * RAFT_SIM_ELECTION_MS, RAFT_SIM_NEVER_MS);
 	raft_sim_crash(sim, 1);
 	raft_sim_crash(sim, 2);
 	tell_gone(sim, 3, 1);
