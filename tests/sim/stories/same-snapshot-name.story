@@ -7,7 +7,7 @@ ok
 > join D B
 ok
 > run 1000
-> write B 20 3
+> write B 20 2
 ok
 > run 200
 

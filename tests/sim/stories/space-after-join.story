@@ -8,7 +8,7 @@ ok
 > join B A
 ok
 > disk fill B
-> run 2800
+> run 1850
 > disk free B
 > run 5000
 > promote B A
