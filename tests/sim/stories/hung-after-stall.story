@@ -18,3 +18,5 @@ its cluster cannot commit
 it is current
 > disk current B
 it is behind
+> local B 1
+10
