@@ -514,11 +514,11 @@ foreach name : ['partition', 'paused-leader', 'killed-leader', 'restarted-all', 
     suite: 'sim')
 endforeach
 # These stories must fail without the rule that they test, so none stops reaching its case unnoticed.
-foreach name : ['leave-old-map', 'leave-uncommitted', 'replaced-founder', 'offer-before-open', 'rebuilt-idle-group',
+foreach name : ['leave-old-map', 'leave-uncommitted', 'replaced-founder', 'rebuilt-idle-group',
   'answer-to-former-run', 'retry-refused', 'one-time', 'unrecorded-snapshots', 'start-with-full-log',
   'space-after-join', 'endless-install', 'lost-disk', 'lost-disk-joiner', 'dead-connection', 'spreading-watch',
   'watch-below-floor', 'space-returns', 'rebuilt-last-replica',
-  'hung-follower', 'slow-groups']
+  'hung-follower', 'slow-groups'] + (raft_is_015 ? ['offer-before-open'] : []) # 0.22 offers only after an answer
   test('sim-finds-story-' + name, blixard_sim,
     args: ['--mutate', 'story:' + name, '--story', files('stories/' + name + '.story')],
     suite: 'sim')
@@ -537,14 +537,13 @@ endforeach
 # Other planted faults that a story finds: the fault, and the story.
 foreach name, how : {
     'empty-voter': ['cure:17', 'absent-founder'],
-    'own-disk': ['cure:34', 'hung-leader'],
     'any-leader': ['any-leader', 'forged-leader'],
     'silent-fork': ['silent-fork', 'restored-voter'],
     # Only one seed in a thousand shows the lack of this cure.
     'early-demotion': ['cure:26', 'shrink-to-one'],
     'torn-start': ['torn-start', 'torn-start'],
     'lossy-leader': ['no-step-down', 'lossy-leader'],
-  }
+  } + (raft_is_015 ? {'own-disk': ['cure:34', 'hung-leader']} : {}) # 0.22 lacks that fault
   test('sim-finds-' + name, blixard_sim,
     args: ['--mutate', how[0], '--story', files('stories/' + how[1] + '.story')], suite: 'sim')
 endforeach
