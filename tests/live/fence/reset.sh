@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # A host that lets go of shared data in time lives on. One that cannot ends its PID namespace before
-# the next owner starts. A write to a frozen file system plays a write that hangs on NFS.
+# the next owner starts.
 # The arguments name the stories. One that resets n1 must be the last.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 # shellcheck source=tests/live/lib.sh
@@ -10,22 +10,11 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/../hosts.sh"
 # shellcheck source=tests/live/rig/faults.sh
 . "$(dirname "$0")/../rig/faults.sh"
+# shellcheck source=tests/live/fence/storage.sh
+. "$(dirname "$0")/storage.sh"
 
-[ "$(id -u)" = 0 ] || cannot "hosts in namespaces need root"
 chmod 755 "$dir"
-mkdir "$dir/shared" "$dir/trap"
-truncate -s 8M "$dir/trap.img"
-mkfs.ext4 -q "$dir/trap.img"
-thaw() { fsfreeze --unfreeze "$dir/trap" 2>/dev/null || true; }
-# A host cannot end while one of its processes hangs.
-finish() {
-	thaw
-	umount --lazy "$dir/trap" "$dir/shared" || true
-	hosts_down
-}
-trap finish EXIT
-mount -o loop "$dir/trap.img" "$dir/trap" || cannot "no loop device can be mounted"
-mount -t tmpfs tmpfs "$dir/shared"
+storage_up
 mkdir "$dir/shared/db"
 touch "$dir/shared/db/table"
 
@@ -38,12 +27,10 @@ END
 chmod 755 "$dir/db"
 for i in 1 2 3; do
 	units=$dir/h$i/units
-	mkdir -p "$units/blixard-guard.service.d" "$units/multi-user.target.wants"
+	mkdir -p "$units/multi-user.target.wants"
 	printf '%s\n' '[Service]' "ExecStart=$dir/db" >"$units/db.service"
 	printf '%s\n' '[Mount]' "What=$dir/shared" Where=/run/shared Type=none Options=bind,nofail \
 		>"$units/run-shared.mount"
-	[ $i = 3 ] || printf '%s\n' '[Service]' Environment=BLIXARD_RESET=namespace \
-		>"$units/blixard-guard.service.d/reset.conf"
 done
 printf '%s\n' '[Service]' "ExecStart=/usr/bin/flock $dir/n1.lives sleep infinity" \
 	>"$dir/h1/units/lives.service"
@@ -58,11 +45,6 @@ svc() { host_on 3 --timeout 60s svc "$@"; }
 has_note() { [ -e "$dir/h$1/run/blixard/notes/db.service/note" ]; }
 has_no_note() { ! has_note "$1"; }
 last_start_is() { [ "$(tail -n 1 "$dir/starts")" = "$*" ]; }
-is_stuck() { host_pids "$1" | xargs ps -o stat=,comm= -p | grep -q '^D.* db$'; }
-get_stuck() { # I
-	fsfreeze --freeze "$dir/trap"
-	until_true 10 is_stuck "$1"
-}
 doctor_says() { [[ $(host_on "$1" --timeout 2s doctor 2>&1) == *$2* ]]; } # I PATTERN
 
 fence_ms=0
@@ -117,7 +99,7 @@ guard_ends() {
 stuck_stop() {
 	echo "-- with a valid lease, a stop that cannot let go is not reported, and resets nothing"
 	runs_on 1
-	get_stuck 1
+	get_stuck 1 db
 	expect 0 "" svc stop db
 	soon 40 doctor_says 3 "on n1*$survivor" || fail "$(host_on 3 doctor)"
 	until_true 30 has_given_up
@@ -136,7 +118,7 @@ resets() { # COMMAND...: the fault
 	svc_runs 3 db n1 || runs_on 1
 	until_true 30 last_start_is h1 lives
 	await_promise
-	get_stuck 1
+	get_stuck 1 db
 	"$@"
 	until_true 60 starts_on 2
 	last_start_is h2 dead || fail "n2 has started while n1 lived"
@@ -152,7 +134,7 @@ accepted() {
 	until_true 30 svc can-run db --node n3
 	runs_on 3
 	soon 30 doctor_says 3 "db allows late writes" || fail "$(host_on 3 doctor)"
-	get_stuck 3
+	get_stuck 3 db
 	net_cut 3
 	soon 40 doctor_says 3 "on n3*$survivor" || fail "$(host_on 3 doctor)"
 	thaw

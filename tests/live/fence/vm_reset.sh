@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # The stories of reset.sh for the shared disks of a microVM, whose runner is a mock. A process beside
-# its virtiofsd writes to a file system that the test freezes, and so plays a write that hangs on NFS.
+# its virtiofsd writes to the trap of storage.sh.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 # shellcheck source=tests/live/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -9,20 +9,11 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/../vm_hosts.sh"
 # shellcheck source=tests/live/rig/faults.sh
 . "$(dirname "$0")/../rig/faults.sh"
+# shellcheck source=tests/live/fence/storage.sh
+. "$(dirname "$0")/storage.sh"
 
-chmod 777 "$dir/shared"
-mkdir -m 777 "$dir/shared/files" "$dir/trap"
-truncate -s 8M "$dir/trap.img"
-mkfs.ext4 -q "$dir/trap.img"
-thaw() { fsfreeze --unfreeze "$dir/trap" 2>/dev/null || true; }
-# A host cannot end while one of its processes hangs.
-finish() {
-	thaw
-	umount --lazy "$dir/trap" || true
-	hosts_down
-}
-trap finish EXIT
-mount -o loop "$dir/trap.img" "$dir/trap" || cannot "no loop device can be mounted"
+storage_up
+mkdir -m 777 "$dir/shared/files"
 
 # It runs as each virtiofsd starts, and notes whether n1 lives.
 cat >"$dir/writer" <<END
@@ -33,10 +24,8 @@ END
 chmod 755 "$dir/writer"
 for i in 1 2 3; do
 	units=$dir/h$i/units
-	mkdir -p "$units/blixard-guard.service.d" "$units/microvm-virtiofsd@.service.d"
+	mkdir -p "$units/microvm-virtiofsd@.service.d"
 	printf '%s\n' '[Service]' "ExecStartPost=$dir/writer" >"$units/microvm-virtiofsd@.service.d/writer.conf"
-	[ $i = 3 ] || printf '%s\n' '[Service]' Environment=BLIXARD_RESET=namespace \
-		>"$units/blixard-guard.service.d/reset.conf"
 done
 # shellcheck disable=SC2119 # the members need no options
 hosts_up_quick
@@ -64,11 +53,6 @@ has_note() { [ -e "$dir/h$1/$notes/note" ]; }
 is_armed() { [ -L "$dir/h$1/$notes/reset" ]; }
 last_start_is() { [ "$(tail -n 1 "$dir/starts")" = "$*" ]; }
 starts_on() { [[ $(tail -n 1 "$dir/starts") == "h$1 "* ]]; }
-is_stuck() { host_pids "$1" | xargs ps -o stat=,comm= -p | grep -q '^D.* writer$'; }
-get_stuck() { # I
-	fsfreeze --freeze "$dir/trap"
-	until_true 10 is_stuck "$1"
-}
 doctor_says() { [[ $(host_on 3 doctor 2>&1) == *$1* ]]; } # PATTERN
 expect_doctor() { soon 40 doctor_says "$1" || fail "the doctor does not say \"$1\": $(host_on 3 doctor)"; }
 
@@ -110,7 +94,7 @@ host_back 2
 until_true 30 runs_on 1
 
 echo "-- with a valid lease, a stop that cannot let go is not reported, and resets nothing"
-get_stuck 1
+get_stuck 1 writer
 expect 0 "" vm stop web
 expect_doctor "on n1*may still write: microvm-virtiofsd@web.service has not ended"
 ! vm_is web Stopped || fail "the stop is reported"
@@ -121,7 +105,7 @@ stop_web
 echo "-- a host that cannot let go is reset before the next guest starts"
 start_on 1
 last_start_is h1 lives || fail "n1 has been reset"
-get_stuck 1
+get_stuck 1 writer
 net_cut 1
 until_true 60 starts_on 2
 last_start_is h2 dead || fail "n2 has started while n1 lived"
