@@ -48,8 +48,9 @@ DEFAULT_TESTS = frozenset("""
 # default tier leaves out the unit tests among them.
 SLOW = frozenset("""
     cli-apply cli-apply-files cli-command cli-deploy cli-dump cli-files cli-measure cli-mistakes
-    cli-overview cli-text cli-values
-    helper-data_copy helper-migration helper-runners plan-lifecycle plan-operator plan-queues plan-rollouts
+    cli-overview cli-releases cli-text cli-values
+    helper-data_copy helper-migration helper-programs helper-requests helper-runners helper-stop
+    plan-lifecycle plan-operator plan-queues plan-rollouts
     plan-scale plan-sequences plan-sequences-early plan-sequences-no-promotion
     sim-lagging-host sim-sharded-jobs sim-sharded-rollouts sim-sharded-site sim-sharded-vms
     sim-story-busy-hosts sim-story-circling-leader sim-story-leave-given-up sim-vms-crowd
@@ -63,6 +64,9 @@ SLOW = frozenset("""
 SHARDED_STORIES = "plan-sharded-"
 # Likewise: further seeds of modes that run there.
 REGRESSIONS = "-regressions"
+# Each is quick without ASan, but they are hundreds. Under ASan, "ci" runs their code in the unit tests and in
+# the other seeds and stories of the simulator.
+SLOW_TOGETHER = ("plan-", "sim-finds-", "sim-liveness")
 
 
 @dataclass(frozen=True)
@@ -92,7 +96,7 @@ class Test:
         return self.name in DEFAULT_TESTS or self.name.startswith("sim-story-") or self.name.endswith("-fresh")
 
     def is_in(self, tier: str, is_sanitized: bool) -> bool:
-        """The default tier and "ci" together run each test once without sanitizers, and most under them."""
+        """The default tier and "ci" together run each test once without sanitizers, and many under them."""
         if tier == "all" or "all" in self.suites:
             return tier == "all"
         if tier == "quick":
@@ -100,7 +104,7 @@ class Test:
         if tier == "default":
             return self.is_default
         if is_sanitized:
-            return not self.is_slow
+            return not self.is_slow and not self.name.startswith(SLOW_TOGETHER)
         return not self.is_default and "fuzz" not in self.suites
 
 
