@@ -17,13 +17,13 @@ import subprocess
 import sys
 import threading
 import time
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor, wait
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import takewhile
 from pathlib import Path
 
-from memory import Memory, read_fingerprint
+from memory import Memory, read_fingerprint, read_log
 from progress import Progress
 from report import Report, Result, Step
 from selection import ALONE, IDLE, LAST, OTHER, WAITING, Lane, Test, bare_name, list_targets, read_tests
@@ -57,6 +57,7 @@ class Build:
     name: str
     tests: list[Test] = field(default_factory=list)
     is_configured: bool = False
+    idle_log: Path | None = None  # once that lane has begun
 
     @property
     def folder(self) -> Path:
@@ -68,6 +69,10 @@ class Build:
 
     def tests_of(self, *lanes: Lane) -> list[Test]:
         return [test for test in self.tests if test.lane in lanes]
+
+    def idle_tests_left(self) -> list[Test]:
+        ended = {result.name for result in read_log(self.name, self.idle_log)} if self.idle_log else set()
+        return [test for test in self.tests_of(IDLE) if test.name not in ended]
 
 
 class Run:
@@ -108,9 +113,13 @@ class Run:
             if not self.is_stopping:
                 self.report.results.append(cause)
             self.is_stopping = True
+        self.signal_children(signal.SIGTERM)
+
+    def signal_children(self, number: signal.Signals) -> None:
+        with self.lock:
             for child in self.children:
                 with suppress(ProcessLookupError):
-                    os.kill(child.pid, signal.SIGTERM)
+                    os.kill(child.pid, number)
 
     def call_or_stop(self, build: Build, step: str, command: list[str], is_idle: bool = False) -> None:
         log = build.folder / "build.log"
@@ -146,12 +155,15 @@ class Run:
         logbase = "testlog-" + lane.name
         for stale in logs.glob(logbase + "*"):
             stale.unlink()
-        factor = max(lane.timeout_factor, SANITIZER_SLOWDOWN if build.is_sanitized else 1)
+        # With 0, Meson has no timeout: see await_idle_lane().
+        factor = 0 if lane == IDLE else max(lane.timeout_factor, SANITIZER_SLOWDOWN if build.is_sanitized else 1)
         command = ["meson", "test", "-C", str(build.folder), "--no-rebuild", "--print-errorlogs", "--logbase", logbase,
                    "--num-processes", str(lane.jobs), "--timeout-multiplier", str(factor), *arguments]
+        log = self.memory.new_log(build.name, lane.name) if self.memory else build.folder / f"{lane.name}.log"
         if lane == IDLE:
             command += ["--wrapper", shlex.quote(AT_IDLE_PRIORITY)]
-        log = self.memory.new_log(build.name, lane.name) if self.memory else build.folder / f"{lane.name}.log"
+            log.write_text("")
+            build.idle_log = log
         is_good = self.call(f"{build.name}: {lane.title}", command, log, is_idle=lane == IDLE)
         if not is_good:
             print(re.sub(r"(?m)^ *\d+/\d+ .* OK +[\d.]+s\n", "", log.read_text(errors="replace")))
@@ -160,6 +172,10 @@ class Run:
                           (entry["stdout"] or "") + "\n" + entry.get("stderr", ""),
                           0 if lane == IDLE else entry["duration"])
                    for path in logs.glob(logbase + "*.json") for entry in map(json.loads, path.open())]
+        if lane == IDLE and (hung := [result.name for result in results if result.verdict == "INTERRUPT"]):
+            results = [replace(result, verdict="TIMEOUT") if result.name in hung else result for result in results]
+            if self.memory:
+                self.memory.note(build.name, hung, "TIMEOUT")
         absent = {test.name for test in tests} - {result.name for result in results}
         results += [Result(build.name, name, "NOT RUN") for name in sorted(absent)]
         if not is_good and all(result.has_passed or result.verdict == "SKIP" for result in results):
@@ -185,6 +201,22 @@ class Run:
         for build in builds:
             self.run_lanes(build, OTHER)
 
+    def await_idle_lane(self, build: Build, lane: Future[None]) -> None:
+        """Other lanes may starve these tests for any time, so their timeouts count only when those have ended.
+
+        A test hangs if none has ended within the longest timeout of those that are left.
+        """
+        left: list[Test] = []
+        since = time.monotonic()
+        while not wait([lane], timeout=1).done:
+            before, left = left, build.idle_tests_left()
+            if left != before or not left:
+                since = time.monotonic()
+            elif time.monotonic() - since > IDLE.timeout_factor * max(test.timeout_s for test in left):
+                self.signal_children(signal.SIGINT)  # Meson ends its oldest test, and continues
+                since = time.monotonic()
+        lane.result()
+
     def run_tier(self, builds: list[Build]) -> None:
         first = builds[0]
         self.configure(first, finds_tools=True)
@@ -200,8 +232,8 @@ class Run:
                 self.run_lanes(build, ALONE, WAITING)
             for build in builds:
                 self.run_lanes(build, LAST)
-            for future in idle_lanes:
-                future.result()
+            for build, lane in zip(builds, idle_lanes, strict=True):
+                self.await_idle_lane(build, lane)
 
     def run_quick(self, build: Build) -> None:
         self.configure(build, finds_tools=False)
@@ -243,7 +275,7 @@ class Run:
         self.report.results += [Result("fuzz", name, "OK") for name in passed]
         self.report.results += [Result("fuzz", name, "FAIL", f"see {log}") for name in failed]
         if self.memory and not failed:
-            self.memory.note_passed("fuzz", passed)
+            self.memory.note("fuzz", passed, "OK")
 
 
 def print_what_is_left(memory: Memory, builds: list[Build], with_fuzz: bool) -> None:

@@ -37,6 +37,13 @@ def read_fingerprint() -> str | None:
     return digest.hexdigest()[:16]
 
 
+def read_log(build: str, log: Path) -> list[Result]:
+    """The tests that have passed or failed so far. The output of each is the name of the log."""
+    lines = MESON_LINE.findall(log.read_text(errors="replace"))
+    # A failed test may quote another run of Meson, which has another total.
+    return [Result(build, bare_name(name), verdict, str(log)) for total, name, verdict in lines if total == lines[0][0]]
+
+
 class Memory:
     def __init__(self, fingerprint: str) -> None:
         self.folder = FOLDER / fingerprint
@@ -46,21 +53,15 @@ class Memory:
         return self.folder / f"{build}.{time.time_ns()}.{lane}.log"
 
     def read(self, build: str) -> list[Result]:
-        """All results of the build, oldest first. The output of each is the name of its log."""
-        results = []
-        for log in sorted(self.folder.glob(f"{build}.*.log")):
-            lines = MESON_LINE.findall(log.read_text(errors="replace"))
-            # A failed test may quote another run of Meson, which has another total.
-            results += [Result(build, bare_name(name), verdict, str(log))
-                        for total, name, verdict in lines if total == lines[0][0]]
-        return results
+        """All results of the build, oldest first."""
+        return [result for log in sorted(self.folder.glob(f"{build}.*.log")) for result in read_log(build, log)]
 
     def passed(self, build: str) -> set[str]:
         return {result.name for result in self.read(build) if result.has_passed}
 
-    def note_passed(self, build: str, names: list[str]) -> None:
-        """For tests that Meson does not run."""
-        self.new_log(build, "noted").write_text("".join(f"1/1 {name} OK 0s\n" for name in names))
+    def note(self, build: str, names: list[str], verdict: str) -> None:
+        """For verdicts that Meson does not give."""
+        self.new_log(build, "noted").write_text("".join(f"1/1 {name} {verdict} 0s\n" for name in names))
 
     def flaky(self, build: str) -> list[Result]:
         """The failures of tests that have also passed."""

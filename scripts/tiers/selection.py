@@ -75,6 +75,7 @@ class Test:
     suites: frozenset[str]
     is_parallel: bool
     depends: tuple[str, ...]  # ids of targets
+    timeout_s: int = 30  # as in Meson
 
     @property
     def lane(self) -> Lane:
@@ -119,7 +120,8 @@ def read_introspection(folder: Path, what: str) -> Any:
 
 def read_tests(folder: Path) -> list[Test]:
     return [Test(test["name"], frozenset(suite.partition(":")[2] for suite in test["suite"]),
-                 test["is_parallel"], tuple(test["depends"])) for test in read_introspection(folder, "tests")]
+                 test["is_parallel"], tuple(test["depends"]), test["timeout"])
+            for test in read_introspection(folder, "tests")]
 
 
 def is_shared_target(target: Any, output: str) -> bool:

@@ -22,7 +22,7 @@ foreach name, suite : {'unit': 'unit', 'waiting': 'live', 'alone': 'live', 'sim'
     'site': 'live', 'fresh': 'sim'}
   program = custom_target(name, output: name, command: ['sh', '-c', 'test -z "$BREAK_' + name + '" && touch ' + name])
   test({'site': 'live-apply', 'fresh': 'sim-site-fresh'}.get(name, name), find_program('sh'),
-    depends: program, suite: suite, is_parallel: name not in ['alone', 'long'],
+    depends: program, suite: suite, is_parallel: name not in ['alone', 'long'], timeout: name == 'sim' ? 1 : 30,
     args: ['-c', ('test -e @0@ && echo @0@ $(nice) $BLX_SEED_BASE >>../ran; ' +
       'eval "${RUN_@0@:-}"; echo the cause; exit ${STATUS_@0@:-0}').format(name)])
 endforeach
@@ -84,6 +84,19 @@ class Tiers(unittest.TestCase):
     def test_all_runs_its_long_tests_after_the_others_of_real_time(self):
         _, ran = self.run_tier("7 passed, 0 failed, 0 skipped", "all", "plain")
         self.assertEqual([name for name in ran if name not in ("sim", "fresh")][-1], "long")
+
+    def test_other_lanes_may_starve_a_test_of_idle_priority_beyond_its_timeout(self):
+        self.addCleanup((self.tree / "build-plain/free").unlink, missing_ok=True)
+        self.run_tier("3 passed, 0 failed, 0 skipped", "ci", "plain",
+                      RUN_waiting=f"sleep {selection.IDLE.timeout_factor + 5}; touch free",
+                      RUN_sim="until test -e free; do sleep 0.1; done")
+
+    def test_a_test_of_idle_priority_that_hangs_times_out_and_is_remembered(self):
+        self.make_checkout()
+        output, _ = self.run_tier("6 passed, 1 failed, 0 skipped", "all", "plain", RUN_sim="sleep 300")
+        self.assertIn("TIMEOUT in plain: sim", output)
+        output, _ = self.run_tier("7 passed, 0 failed, 0 skipped", "all", "plain")
+        self.assertRegex(output, "have also failed.*\n  plain: sim; see build-passed/")
 
     def make_checkout(self):
         (self.tree / ".gitignore").write_text("/build*/\n/ran\n")
