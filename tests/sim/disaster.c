@@ -272,14 +272,21 @@ static void see_restored_service(struct sim_disaster *disaster, const struct blx
 	cluster->copies.run_starts[number] = 1;
 }
 
-static void see_restored_node(struct sim_disaster *disaster, const struct blx__item *item)
+/* The record of a removed member says nothing about a later host with its name. Only the backup
+ * itself tells them apart, because a recovery marks each member as gone. */
+static int on_backup_item(const struct blx__item *item, void *data)
 {
 	static struct blx__host node;
-	const struct sim_member *host = host_of_node(disaster, item, &node);
+	struct sim_disaster *disaster = data;
 
-	if (host != NULL && node.member != 0) {
-		disaster->awaited |= 1U << host->number;
+	if (blx__item_begins(item, ":nodes", sizeof ":nodes")) {
+		const struct sim_member *host = host_of_node(disaster, item, &node);
+
+		if (host != NULL && node.member != 0 && !node.gone) {
+			disaster->awaited |= 1U << host->number;
+		}
 	}
+	return 0;
 }
 
 static int on_restored_item(const struct blx__item *item, void *data)
@@ -293,9 +300,6 @@ static int on_restored_item(const struct blx__item *item, void *data)
 	}
 	if (cluster->groups != NULL) {
 		record_keep(&cluster->groups->records, item);
-	}
-	if (blx__item_begins(item, ":nodes", sizeof ":nodes")) {
-		see_restored_node(disaster, item);
 	}
 	if (blx__item_begins(item, ":services", sizeof ":services")) {
 		see_restored_service(disaster, &change);
@@ -528,6 +532,7 @@ static int recover(struct sim_disaster *disaster, struct sim_member *host,
 	start.is_restore = true;
 	rv = rv != 0 ? rv : blx__salvage_rebase(backup, id, start, &first, error);
 	if (rv == 0) {
+		(void)blx__image_each_item(backup, on_backup_item, disaster);
 		records_replace(disaster, first);
 		opts.image = first;
 		sim_env_enter(&host->env, true);
