@@ -38,6 +38,7 @@ struct writer {
 	struct run *run;
 	unsigned connection;
 	uint64_t random;
+	uint64_t claimed; /* the key that it fills */
 	uint64_t begun_ns;
 	atomic_bool busy;
 	char *value; /* a part of the run's */
@@ -177,7 +178,7 @@ static int start(struct writer *writer)
 	const struct bench_loop *loop = writer->run->loop;
 	void *connection = loop->connections[writer->connection];
 	bool reads = draw(writer) % 100 < loop->reads;
-	uint64_t key = loop->fill ? atomic_fetch_add(&writer->run->filled, 1) : draw(writer);
+	uint64_t key = loop->fill ? writer->claimed : draw(writer);
 
 	key = loop->hot > 0 && draw(writer) % 100 < loop->hot ? 0 : key % loop->keys;
 	bench_path(writer->path, loop->prefix, key);
@@ -199,13 +200,22 @@ static bool is_stopped(const struct run *run)
 	return run->loop->stop != NULL && atomic_load(run->loop->stop);
 }
 
-static bool goes_on(struct run *run, uint64_t now)
+/* Returns false if no key is left to fill. */
+static bool claim_key(struct writer *writer)
 {
+	writer->claimed = atomic_fetch_add(&writer->run->filled, 1);
+	return writer->claimed < writer->run->loop->keys;
+}
+
+static bool goes_on(struct writer *writer, uint64_t now)
+{
+	struct run *run = writer->run;
+
 	if (is_stopped(run)) {
 		return false;
 	}
 	if (run->loop->fill) {
-		return atomic_load(&run->filled) < run->loop->keys;
+		return claim_key(writer);
 	}
 	return run->loop->every_ms == 0 && now < run->until_ns;
 }
@@ -217,7 +227,7 @@ static void on_done(int code, void *data)
 	uint64_t now = bench_ns();
 
 	note(writer, code, now);
-	if (goes_on(run, now)) {
+	if (goes_on(writer, now)) {
 		code = start(writer);
 		if (code == 0) {
 			return;
@@ -234,7 +244,7 @@ static unsigned start_closed(struct run *run, struct writer *writers)
 	unsigned started = 0;
 	unsigned i;
 
-	for (i = 0; i < run->loop->writers; i++) {
+	for (i = 0; i < run->loop->writers && (!run->loop->fill || claim_key(&writers[i])); i++) {
 		int code = start(&writers[i]);
 
 		started += code == 0;
