@@ -11,6 +11,7 @@ foreach name : sys_tests
     executable('test-sys-' + name, files('test_' + name + '.c'),
       include_directories: [inc_public, inc_lib, inc_tests],
       link_with: [lib_units, lib_os, lib_record, lib_base, lib_test_support],
+      link_args: name == 'env' ? ['-Wl,--wrap=uv_hrtime'] : [],
       dependencies: [dep_criterion, dep_systemd, dep_uv, dep_openssl, dep_threads]),
     suite: 'unit', timeout: 120)
 endforeach

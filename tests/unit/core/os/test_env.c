@@ -11,6 +11,7 @@
 #include <stdatomic.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <uv.h>
 
 static struct blx__env *env;
 
@@ -33,6 +34,27 @@ Test(env, with_nothing_done_is_destroyed, .init = begin, .fini = end)
 
 /* ---- timers -------------------------------------------------------------------------
  */
+
+static _Thread_local uint64_t held_ns; /* 0: the clock runs */
+
+uint64_t __real_uv_hrtime(void);
+uint64_t __wrap_uv_hrtime(void);
+
+uint64_t __wrap_uv_hrtime(void)
+{
+	return held_ns != 0 ? held_ns : __real_uv_hrtime();
+}
+
+/* Timers then start at one instant, however long this thread waits for the CPU between them. */
+static void clock_hold(void)
+{
+	held_ns = __real_uv_hrtime();
+}
+
+static void clock_release(void)
+{
+	held_ns = 0;
+}
 
 static char order[32];
 
@@ -69,11 +91,13 @@ Test(timers, run_out_in_order_and_equals_as_they_were_started, .init = begin, .f
 		blx__timer_init(&timers[i], on_noted, (void *)&"abcd"[i]);
 	}
 	blx__timer_init(&last, on_last, NULL);
+	clock_hold();
 	cr_assert_eq(blx__timer_start_ms(env, &last, 9), 0);
 	cr_assert_eq(blx__timer_start_ms(env, &timers[0], 6), 0);
 	cr_assert_eq(blx__timer_start_ms(env, &timers[1], 0), 0);
 	cr_assert_eq(blx__timer_start_ms(env, &timers[2], 3), 0);
 	cr_assert_eq(blx__timer_start_ms(env, &timers[3], 3), 0);
+	clock_release();
 	cr_assert_str_eq(order, "", "not inside the call");
 	blx__uv_env_run(env);
 	cr_assert_str_eq(order, "bcda");
@@ -93,8 +117,10 @@ static uint64_t fires_after_ms(uint64_t other_ms)
 	blx__timer_init(&loose, on_last, NULL);
 	blx__timer_init(&other, on_noted, (void *)"o");
 	loose.slack_ns = SLACK_MS * BLX__NS_PER_MS;
+	clock_hold();
 	cr_assert_eq(blx__timer_start_ms(env, &loose, 2 * SLACK_MS), 0);
 	cr_assert_eq(blx__timer_start_ms(env, &other, other_ms), 0);
+	clock_release();
 	blx__uv_env_run(env);
 	blx__timer_stop(env, &other);
 	return blx__mono_ms(env) - started;
@@ -118,7 +144,7 @@ static void on_nothing(struct blx__post *post)
 
 Test(timers, with_slack_join_a_turn_and_others_do_not, .init = begin, .fini = end)
 {
-	uint64_t until = blx__mono_ms(env) + SLACK_MS + 2;
+	uint64_t until;
 	struct blx__timer loose;
 	struct blx__timer exact;
 	struct blx__post post;
@@ -130,6 +156,7 @@ Test(timers, with_slack_join_a_turn_and_others_do_not, .init = begin, .fini = en
 	loose.slack_ns = SLACK_MS * BLX__NS_PER_MS;
 	cr_assert_eq(blx__timer_start_ms(env, &loose, 2 * SLACK_MS), 0);
 	cr_assert_eq(blx__timer_start_ms(env, &exact, 10000), 0);
+	until = blx__mono_ms(env) + SLACK_MS + 2;
 	while (blx__mono_ms(env) < until) {
 		(void)poll(NULL, 0, 1);
 	}
@@ -257,18 +284,23 @@ Test(posts, that_post_themselves_starve_neither_timers_nor_works, .init = begin,
 {
 	struct blx__work work = {.run = no_run, .done = on_endless_work_done};
 	struct blx__timer last;
+	unsigned before;
 
 	order[0] = '\0';
 	posted = 0;
 	blx__post_init(&posts[0], on_endless, NULL);
 	blx__env_post(env, &posts[0]);
+	while (posted <= 2) {
+		blx__uv_env_process(env);
+	}
+	before = posted;
 	blx__env_submit(env, BLX__QUEUE_WORK, &work);
 	blx__timer_init(&last, on_last, NULL);
 	while (order[0] == '\0') {
 		cr_assert_eq(blx__timer_start_ms(env, &last, 2), 0);
 		blx__uv_env_run(env);
 	}
-	cr_assert_gt(posted, 2);
+	cr_assert_gt(posted, before);
 	/* It is still posted: let it run out. */
 	posts[0].cb = on_post_noted;
 	posts[0].data = (void *)"e";
