@@ -14,6 +14,8 @@ struct fake {
 	unsigned fail_every; /* 0: none fails */
 	unsigned pause_at;   /* before this answer; 0: never */
 	unsigned pause_ms;
+	unsigned stop_at; /* with this answer; 0: never */
+	atomic_bool stop;
 };
 
 struct call {
@@ -31,6 +33,9 @@ static void *answer(void *data)
 		count++;
 		if (count == fake->pause_at) {
 			(void)usleep(fake->pause_ms * 1000);
+		}
+		if (count == fake->stop_at) {
+			atomic_store(&fake->stop, true);
 		}
 		call.cb(fake->fail_every > 0 && count % fake->fail_every == 0 ? -7 : 0, call.data);
 	}
@@ -81,6 +86,10 @@ static struct bench_figures run(struct fake *fake, struct bench_loop loop)
 	loop.connections_count = 1;
 	loop.prefix = "/x";
 	loop.size = 8;
+	if (fake->stop_at > 0) {
+		loop.ms = 3600000;
+		loop.stop = &fake->stop;
+	}
 	cr_assert_eq(pipe(fake->calls), 0);
 	cr_assert_eq(pthread_create(&fake->thread, NULL, answer, fake), 0);
 	cr_assert_eq(bench_loop_run(&loop, &figures), 0);
@@ -104,6 +113,15 @@ Test(loop, fill_puts_each_key_once)
 	cr_assert_gt(figures.seconds, 0);
 }
 
+Test(loop, fill_leaves_a_writer_idle_if_no_key_is_left)
+{
+	struct fake fake = {0};
+
+	(void)run(&fake, (struct bench_loop){.writers = 3, .keys = 2, .fill = true});
+
+	cr_assert_eq(atomic_load(&fake.puts), 2);
+}
+
 Test(loop, failures_are_counted_apart)
 {
 	struct fake fake = {.fail_every = 10};
@@ -118,9 +136,9 @@ Test(loop, failures_are_counted_apart)
 
 Test(loop, mixes_reads_and_puts)
 {
-	struct fake fake = {0};
+	struct fake fake = {.stop_at = 1000};
 
-	(void)run(&fake, (struct bench_loop){.writers = 2, .keys = 100, .reads = 90, .ms = 50});
+	(void)run(&fake, (struct bench_loop){.writers = 2, .keys = 100, .reads = 90});
 
 	cr_assert_gt(atomic_load(&fake.gets), atomic_load(&fake.puts));
 	cr_assert_gt(atomic_load(&fake.puts), 0);
@@ -128,10 +146,10 @@ Test(loop, mixes_reads_and_puts)
 
 Test(loop, open_loop_finds_the_longest_time_without_an_answer)
 {
-	struct fake fake = {.pause_at = 20, .pause_ms = 50};
+	struct fake fake = {.pause_at = 20, .pause_ms = 50, .stop_at = 30};
 
-	struct bench_figures figures = run(
-		&fake, (struct bench_loop){.writers = 1, .keys = 100, .every_ms = 1, .ms = 150});
+	struct bench_figures figures =
+		run(&fake, (struct bench_loop){.writers = 1, .keys = 100, .every_ms = 1});
 
 	cr_assert_geq(figures.gap_ms, 49);
 }
