@@ -14,6 +14,9 @@
 
 #define MS UINT64_C(1000000)
 
+/* A hold that a test waits out. It must last until the guard has begun, also on a busy machine. */
+#define SHORT_NS (2000 * MS)
+
 static char dir[SCRATCH_SIZE];
 static uint64_t holder;
 
@@ -128,16 +131,16 @@ Test(hold, the_guard_ends_when_the_time_is_over, .init = begin, .fini = end)
 	uint64_t began = blx__hold_now_ns();
 	uint64_t took;
 
-	hold(150 * MS, "", "web.service");
+	hold(SHORT_NS, "", "web.service");
 	cr_assert_eq(blx__guard_wait(dir, -1, NULL), 0);
 	took = blx__hold_now_ns() - began;
-	cr_assert_geq(took, 150 * MS);
+	cr_assert_geq(took, SHORT_NS);
 }
 
 static void *renew(void *data)
 {
 	(void)data;
-	hold(400 * MS, "", "web.service");
+	hold(2 * SHORT_NS, "", "web.service");
 	return NULL;
 }
 
@@ -146,11 +149,11 @@ Test(hold, the_guard_stays_while_the_time_is_renewed, .init = begin, .fini = end
 	uint64_t began = blx__hold_now_ns();
 	pthread_t thread;
 
-	hold(200 * MS, "", "web.service");
+	hold(SHORT_NS, "", "web.service");
 	cr_assert_eq(pthread_create(&thread, NULL, renew, NULL), 0);
 	cr_assert_eq(blx__guard_wait(dir, -1, NULL), 0);
 	(void)pthread_join(thread, NULL);
-	cr_assert_geq(blx__hold_now_ns() - began, 400 * MS);
+	cr_assert_geq(blx__hold_now_ns() - began, 2 * SHORT_NS);
 }
 
 Test(hold, the_guard_ends_when_it_is_told_to, .init = begin, .fini = end)
