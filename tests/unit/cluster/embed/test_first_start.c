@@ -183,6 +183,7 @@ Test(first_start, takes_the_same_options_as_later_starts, .init = begin, .fini =
 Test(first_start, a_join_has_the_timeout_of_the_options, .init = begin, .fini = end)
 {
 	char *token = bootstrap_and_invite(BLX_TOKEN_VOTER);
+	const char *limit;
 
 	stop(&a);
 	a.opts.flags |= BLX_NODE_HOST_LOOP; /* it listens, and never answers */
@@ -190,7 +191,10 @@ Test(first_start, a_join_has_the_timeout_of_the_options, .init = begin, .fini = 
 	OK(blx_node_start(a.node, &error));
 	b.opts.join_timeout_ms = 123;
 	cr_assert_eq(create(&b), BLX_ETIMEOUT, "%s", error.message);
-	cr_assert_not_null(strstr(error.message, "123 ms"), "%s", error.message);
+	/* The message has the time that was left when this member was asked. */
+	limit = strstr(error.message, "within ");
+	cr_assert_not_null(limit, "%s", error.message);
+	cr_assert_leq(strtoul(limit + strlen("within "), NULL, 10), 123, "%s", error.message);
 	blx_free(token);
 }
 
