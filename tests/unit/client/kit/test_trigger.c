@@ -63,16 +63,15 @@ static int run(const char *pattern, const char *fail, const char *last)
 	return blx_trigger_run(one.client, "t", pattern, &opts, on_event, NULL, &one.error);
 }
 
-/* Writes more than the history of a member keeps. */
-static void compact(void)
+/* Writes more than the history of the path's group keeps. */
+static void compact(const char *path)
 {
 	char *value = calloc(1, BLX_VALUE_LEN_MAX);
 	int i;
 
 	for (i = 0; i < 18; i++) {
 		cr_assert_eq(
-			blx_put(one.client, "/ballast", value, BLX_VALUE_LEN_MAX, NULL, NULL, NULL),
-			0);
+			blx_put(one.client, path, value, BLX_VALUE_LEN_MAX, NULL, NULL, NULL), 0);
 	}
 	free(value);
 }
@@ -112,7 +111,7 @@ Test(trigger, ignores_acknowledgements_and_bridges_a_gap_at_the_root, .init = be
 	cr_assert_str_eq(seen, "/2 ");
 
 	one_put(&one, "/:config/own", "1");
-	compact();
+	compact("/ballast");
 	cr_assert_eq(run("/**", NULL, "gap"), 0, "%s", one.error.message);
 	cr_assert_str_eq(seen, "gap /:config/own /ballast ");
 }
@@ -127,7 +126,7 @@ Test(trigger, delivers_the_present_state_after_a_gap, .init = begin, .fini = end
 	one_put(&one, "/a/new/x", "1");
 	one_put(&one, "/a/new/x", "2");
 	cr_assert_eq(blx_delete(one.client, "/a/removed", NULL, NULL, NULL), 0);
-	compact();
+	compact("/ballast");
 
 	cr_assert_eq(run("/a/**", "/a/new/x", NULL), BLX_ECANCELED);
 	cr_assert_eq(run("/a/**", NULL, "gap"), 0, "%s", one.error.message);
@@ -159,8 +158,9 @@ Test(trigger, resumes_in_each_group_and_reads_all_pages_after_a_gap, .init = beg
 	}
 	cr_assert_eq(blx_batch_commit(one.client, batch, NULL, NULL, NULL), 0);
 	blx_batch_free(batch);
-	compact();
+	compact("/s/7/below");
 	cr_assert_eq(run("/s/*", NULL, "gap"), 0, "%s", one.error.message);
+	cr_assert_not_null(strstr(seen, "gap "), "%s", seen);
 	cr_assert(strstr(seen, "/s/0 ") != NULL && strstr(seen, "/s/99 ") != NULL, "%s", seen);
 	cr_assert_null(strstr(seen, "below"));
 }
