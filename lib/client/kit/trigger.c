@@ -392,14 +392,19 @@ static int step(struct run *run)
 	blx_event event = BLX_EVENT_INIT;
 	int rv = blx_watch_next(run->watch, idle_ms != 0 && idle_ms < CHECK_MS ? idle_ms : CHECK_MS,
 		&event, &run->error);
+	/* Beside many other writes, progress is reported so often that no wait times out. */
+	bool is_quiet = rv == BLX_ETIMEOUT || (rv == 0 && event.kind == BLX_EVENT_PROGRESS);
 
-	run->is_done = rv == BLX_ETIMEOUT && idle_ms != 0 &&
+	run->is_done = is_quiet && idle_ms != 0 &&
 		       blx__client_now_ns() - run->event_ns >= idle_ms * BLX__NS_PER_MS;
 	if (run->is_done || rv == BLX_ECANCELED) {
 		save_at_end(run);
 	}
-	if (rv == BLX_ETIMEOUT) {
-		return blx_lock_left_ms(run->lock) == 0 ? fail_lost(run) : 0;
+	if (is_quiet && blx_lock_left_ms(run->lock) == 0) {
+		return fail_lost(run);
+	}
+	if (rv == BLX_ETIMEOUT || run->is_done) {
+		return 0;
 	}
 	if (rv != 0) {
 		return rv;

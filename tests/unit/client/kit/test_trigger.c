@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <time.h>
 #include <unistd.h>
 
 static struct one one;
@@ -273,4 +274,28 @@ Test(trigger, has_one_consumer_until_that_is_canceled, .init = begin, .fini = en
 	cr_assert_eq(blx_trigger_remove(one.client, "t", 0, NULL), 0);
 	cr_assert_eq(blx_trigger_remove(one.client, "t", 0, NULL), BLX_ENOENT);
 	cr_assert_eq(blx_trigger_remove(one.client, "a/b", 0, NULL), BLX_EINVAL);
+}
+
+static int consume_until_idle(blx_client *client, void *data, blx_error *error)
+{
+	blx_trigger_opts opts = {.size = sizeof opts, .idle_ms = 1000};
+
+	return blx_trigger_run(client, "t", "/a", &opts, on_event, data, error);
+}
+
+/* Each turnover of the history wakes the consumer, but is no event for it. */
+Test(trigger, becomes_idle_while_others_write_much, .init = begin, .fini = end)
+{
+	int code = -1;
+	blx_op *op;
+
+	cr_assert_eq(blx_async(one.client, consume_until_idle, on_ended, &code, &op, NULL), 0);
+	for (time_t began = time(NULL); sem_trywait(&ended) != 0; (void)usleep(100000)) {
+		cr_assert_lt(time(NULL) - began, 20, "it does not end");
+		compact("/ballast");
+	}
+	blx_op_free(op);
+
+	cr_assert_eq(code, 0);
+	cr_assert_str_eq(seen, "");
 }
