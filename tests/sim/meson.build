@@ -503,7 +503,7 @@ foreach name : ['partition', 'paused-leader', 'killed-leader', 'restarted-all', 
   'remove-while-shrinking', 'remove-undone-by-crash', 'absent-founder', 'replaced-founder', 'offer-before-open',
   'rebuilt-idle-group', 'answer-to-former-run', 'retry-refused', 'one-time', 'unrecorded-snapshots',
   'same-snapshot-name', 'start-with-full-log', 'space-after-join', 'lost-disk-joiner', 'dead-connection',
-  'watch-below-floor', 'space-returns', 'two-snapshot-files', 'killed-snapshots',
+  'watch-below-floor', 'space-returns', 'two-snapshot-files', 'killed-snapshots', 'offer-below-replay',
   'leave-absent', 'leave-by-autopilot', 'leave-by-force', 'leave-crashes', 'leave-given-up', 'leave-old-map',
   'full-group-leader', 'woken-follower', 'leave-last-voter', 'leave-refused', 'remove-behind-change',
   'leave-missing-link', 'leave-overlapping', 'leave-uncommitted', 'leave-without-quorum', 'lost-source',
@@ -530,6 +530,8 @@ foreach name : ['remove-needed-voter', 'remove-while-founding', 'remove-while-gr
   test('sim-story-' + name + '-v5', blixard_sim, args: args, suite: 'sim')
   test('sim-finds-story-' + name, blixard_sim, args: ['--mutate', 'story:' + name] + args, suite: 'sim')
 endforeach
+test('sim-story-offer-below-replay-v5', blixard_sim,
+  args: ['--upgrade', '--story', files('stories/offer-below-replay.story')], suite: 'sim')
 foreach name : ['leave-after-upgrade', 'version-lags', 'version-lags-unconnected', 'version-refused']
   test('sim-story-' + name, blixard_sim, args: ['--upgrade', '--story', files('stories/' + name + '.story')],
     suite: 'sim')

@@ -546,14 +546,19 @@ static bool use_own_file(struct blx__io *io, struct raft_buffer *data)
 	return true;
 }
 
+/* After a start, the replica is ahead of raft by the committed entries that it has replayed. */
+static bool has_applied(const struct blx__group *group, raft_index index)
+{
+	return index <= blx__raft_applied(group->info.raft) || index <= group->replayed;
+}
+
 void blx__io_install_begin(struct blx__io *io, struct raft_message *message, raft_id from)
 {
 	const struct raft_install_snapshot *args = &message->install_snapshot;
 	struct blx__install *install;
 	int rv;
 
-	if (args->term < blx__group_term(io->group) ||
-		args->last_index <= blx__raft_applied(io->group->info.raft)) {
+	if (args->term < blx__group_term(io->group) || has_applied(io->group, args->last_index)) {
 		blx__io_deliver(io, message, from); /* raft declines it */
 		return;
 	}
