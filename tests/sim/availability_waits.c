@@ -179,7 +179,7 @@ static enum sim_excuse excuse_first_start(
 	return SIM_JUDGED;
 }
 
-/* After a command, a service that has stopped waits for the download of a host that it prefers. */
+/* After a command, a service that is new or has stopped waits for the download of a better host. */
 static bool awaits_download(const struct sim_availability *judge, const struct sim_claim *claim)
 {
 	bool is_fetched = false;
@@ -190,7 +190,7 @@ static bool awaits_download(const struct sim_availability *judge, const struct s
 			sim_programs_lack(&judge->cluster->members[i].manager.list[claim->unit]);
 	}
 	return is_fetched && claim->service->reason == BLX_REASON_PROGRAM_PENDING &&
-	       claim->service->seen == BLX_SERVICE_STOPPED &&
+	       (claim->service->epoch == 0 || claim->service->seen == BLX_SERVICE_STOPPED) &&
 	       judge->cluster->world->now_ns - judge->disturbed[claim->unit].at_ns < SLOW_FETCH_NS;
 }
 
