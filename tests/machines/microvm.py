@@ -160,8 +160,8 @@ class Vm:
 class Site:
     """Each public method without arguments is an event. It may leave its guest running for the next one."""
 
-    def __init__(self, rig, hypervisor):
-        self.rig, self.hypervisor, self.vms = rig, hypervisor, {}
+    def __init__(self, rig, hypervisor, stop_timeout=STOP_TIMEOUT):
+        self.rig, self.hypervisor, self.stop_timeout, self.vms = rig, hypervisor, stop_timeout, {}
         self.last = None  # the only VM that may run
         self.moves_live = hypervisor == "qemu"
 
@@ -230,7 +230,7 @@ class Site:
             vm = self.vms[storage] = Vm(self.rig, storage)
             vm.host.run(f"mkdir -p $(dirname {vm.file}); truncate -s 4M {vm.file}; chown microvm {vm.file}; sync")
             each(self.rig.hosts, lambda host: host.run(f"{self.runner_command(vm)}; sync"))
-            vm.define(STOP_TIMEOUT)
+            vm.define(self.stop_timeout)
         self.last = self.vms[storage]
         self.last.start()
         return self.last
