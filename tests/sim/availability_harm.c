@@ -461,7 +461,7 @@ static struct sim_restart report_restart(
 	sim_restart_at(&since, judge->stale_ns[claim->member->number], SIM_EXCUSE_REPLICA_LAGS);
 	if (claim->has_outdated_group) {
 		sim_restart_merge(&since,
-			sim_shard_examine(&judge->conditions, claim->name, claim->member).steps);
+			sim_shard_examine(&judge->conditions, claim->name, claim->member).reads);
 	}
 	sim_restart_merge(&since, judge->instances[host][claim->unit].unreported);
 	/* A report that is stuck in one group leaves all services of the host unconfirmed. */

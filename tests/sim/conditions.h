@@ -141,6 +141,7 @@ void sim_quorums_update(struct sim_conditions *conditions);
 struct sim_shard_condition {
 	struct sim_restart reports;      /* since then its host can write to its group */
 	struct sim_restart steps;        /* and the leader and the host can act on its record */
+	struct sim_restart reads;        /* and the host's local reads can be current */
 	const struct sim_quorum *quorum; /* borrowed; of its group */
 };
 

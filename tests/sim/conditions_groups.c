@@ -322,6 +322,10 @@ struct sim_shard_condition sim_shard_examine(
 		!has_slot(host, name)) {
 		sim_restart_at(&is.steps, now_of(conditions), SIM_EXCUSE_UNCONFIRMED_SLOTS);
 	}
+	/* The source of a move answers them until it has released the slot. */
+	group = blx__shard_map_group(map, key.bytes, key.len, false);
+	is.reads = is.steps;
+	sim_restart_merge(&is.reads, group_examine(conditions, group, host).steps);
 	return is;
 }
 
