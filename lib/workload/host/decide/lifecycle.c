@@ -262,6 +262,8 @@ static void on_report_sent(struct blx__lifecycle *state, const struct blx__lifec
 	if (step->is_failure) {
 		state->was_refused = is_refusal(state, event);
 		state->retry_ns = event->now_ns + blx__agent_backoff_ns(event->report.failures);
+	} else if (state->revivals > 0 && step->seen == BLX_SERVICE_STOPPED) {
+		state->retry_ns = 0; /* the record would not show why the service waits */
 	}
 	if (step->is_calm) {
 		state->up_ns = event->now_ns;
