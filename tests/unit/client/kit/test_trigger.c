@@ -290,6 +290,7 @@ Test(trigger, becomes_idle_while_others_write_much, .init = begin, .fini = end)
 	blx_op *op;
 
 	cr_assert_eq(blx_async(one.client, consume_until_idle, on_ended, &code, &op, NULL), 0);
+	/* The pause only spares the disk. */
 	for (time_t began = time(NULL); sem_trywait(&ended) != 0; (void)usleep(100000)) {
 		cr_assert_lt(time(NULL) - began, 20, "it does not end");
 		compact("/ballast");
