@@ -21,7 +21,7 @@ EVENTS = ["stop", "deaf", "calm", "crash", "restart", "halt", "systemctl", "powe
           "partition", "deaf_partition", "early_stop", "copy_disks", "local_power_cut"]
 PATHS = {"shared": "/srv/shared/disk.img", "local": "/srv/vms/disk.img", "share": "/srv/shared/files"}
 HERE = Path(__file__).resolve().parent
-STOP_TIMEOUT, MEMORY = 15, 160
+STOP_TIMEOUT, MEMORY = 40, 160  # a guest that is emulated twice over may need 20 s for its shutdown
 MODULES = ["virtio_mmio", "virtio_pci", "virtio_blk", "virtiofs", "button", "evdev"]
 WORDS = f"quiet {CHEAP_KERNEL} rodata=off ipv6.disable=1 8250.nr_uarts=1"  # for the guest's kernel
 # The paths that the runners of mock_runners.py name.
@@ -160,8 +160,8 @@ class Vm:
 class Site:
     """Each public method without arguments is an event. It may leave its guest running for the next one."""
 
-    def __init__(self, rig, hypervisor, stop_timeout=STOP_TIMEOUT):
-        self.rig, self.hypervisor, self.stop_timeout, self.vms = rig, hypervisor, stop_timeout, {}
+    def __init__(self, rig, hypervisor):
+        self.rig, self.hypervisor, self.vms = rig, hypervisor, {}
         self.last = None  # the only VM that may run
         self.moves_live = hypervisor == "qemu"
 
@@ -230,7 +230,7 @@ class Site:
             vm = self.vms[storage] = Vm(self.rig, storage)
             vm.host.run(f"mkdir -p $(dirname {vm.file}); truncate -s 4M {vm.file}; chown microvm {vm.file}; sync")
             each(self.rig.hosts, lambda host: host.run(f"{self.runner_command(vm)}; sync"))
-            vm.define(self.stop_timeout)
+            vm.define(STOP_TIMEOUT)
         self.last = self.vms[storage]
         self.last.start()
         return self.last

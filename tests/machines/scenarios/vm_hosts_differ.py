@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """n2 loses its KVM or its QEMU, while a guest runs under KVM on n1."""
 import microvm
-from machine import PATIENCE, check, wait_for
+from machine import check, wait_for
 from rig import BLIXARD
 
 PACKAGES = microvm.PACKAGES
@@ -93,5 +93,4 @@ class Site(microvm.Site):
 
 
 def run(rig, events):
-    # No event waits for the stop timeout to pass, so it leaves the guest time, also on a busy machine.
-    Site(rig, "qemu", stop_timeout=PATIENCE // 2).run(events)
+    Site(rig, "qemu").run(events)
