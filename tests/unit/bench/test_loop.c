@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "clock.h"
 #include "loop.h"
 
 #include <criterion/criterion.h>
@@ -142,6 +143,27 @@ Test(loop, mixes_reads_and_puts)
 
 	cr_assert_gt(atomic_load(&fake.gets), atomic_load(&fake.puts));
 	cr_assert_gt(atomic_load(&fake.puts), 0);
+}
+
+Test(loop, closed_loop_ends_after_its_time)
+{
+	struct fake fake = {0};
+	uint64_t begin = bench_ns();
+
+	(void)run(&fake, (struct bench_loop){.writers = 2, .keys = 100, .ms = 50});
+
+	cr_assert_geq(bench_ns() - begin, 50000000);
+	cr_assert_geq(atomic_load(&fake.puts), 2);
+}
+
+Test(loop, open_loop_ends_after_its_time)
+{
+	struct fake fake = {0};
+
+	struct bench_figures figures =
+		run(&fake, (struct bench_loop){.writers = 1, .keys = 100, .every_ms = 1, .ms = 50});
+
+	cr_assert_geq(figures.seconds, 0.05);
 }
 
 Test(loop, open_loop_finds_the_longest_time_without_an_answer)
