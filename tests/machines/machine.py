@@ -66,13 +66,13 @@ def cut_power(*machines):
 
 
 class Machine:
-    def __init__(self, number, cache, folder, logs):
+    def __init__(self, number, cache, folder):
         self.number = number
         self.name = f"n{number}"
         self.address = f"10.0.{OBSERVER}.{number}"
         self.system = cache / "system"
         self.disks = [folder / f"{self.name}-{disk}.qcow2" for disk in ("vda", "vdb")]
-        self.console = logs / f"{self.name}.console"
+        self.console = None  # a file in the logs of the present step
         self.image = cache / "image" / "root.img"
         self.qemu = self.monitor = self.boot_id = None
         self.events = []  # of QEMU, as far as they have been read

@@ -66,8 +66,12 @@ def save_reports(rig, folder):
         except Failure as failure:
             print(f"   no report of {machine}: {str(failure).rpartition(': ')[2]}")
 
-    folder.mkdir(exist_ok=True)
     each([machine for machine in rig.machines if machine.qemu], save)
+
+
+def make_empty(folder):
+    shutil.rmtree(folder, ignore_errors=True)
+    folder.mkdir(parents=True)
 
 
 def cpu_time():
@@ -78,6 +82,9 @@ def cpu_time():
 def step(name, rig, logs):
     """Ends with all guests off."""
     print(f"-- {name}")
+    make_empty(logs / name)
+    for machine in rig.machines:
+        machine.console = logs / name / f"{machine}.console"
     began, used, result = time.monotonic(), cpu_time(), "FAILED"
     try:
         yield
@@ -96,8 +103,7 @@ def snapshot(folder, inputs, make, rig, logs):
     digest, note = hashlib.sha256(repr(inputs).encode()).hexdigest(), folder / "inputs"
     if not note.exists() or note.read_text() != digest:
         with step(folder.name, rig, logs):
-            shutil.rmtree(folder, ignore_errors=True)
-            folder.mkdir()
+            make_empty(folder)
             make()
             rig.save(folder)
         note.write_text(digest)
@@ -128,7 +134,7 @@ def run(arguments, disks, logs):
     left_out = [] if arguments.scenarios else [name for name in SCENARIOS if lacking(SCENARIOS[name])]
     scenarios = arguments.scenarios or [find_scenario(name) for name in SCENARIOS if name not in left_out]
     passed = 0
-    rig = Rig(arguments.cache, disks, logs)
+    rig = Rig(arguments.cache, disks)
     try:
         cluster = prepare_cluster(arguments, rig, logs)
     except (Failure, subprocess.CalledProcessError) as failure:
@@ -151,11 +157,8 @@ def main():
     if arguments.list_packages:
         print(*sorted({name for scenario in SCENARIOS.values() for name in scenario.get("PACKAGES", [])}))
         return 0
-    folders = disks, logs = arguments.work / "disks", arguments.work / "logs"
-    for folder in folders:
-        shutil.rmtree(folder, ignore_errors=True)
-        folder.mkdir()
-    return run(arguments, disks, logs)
+    make_empty(arguments.work / "disks")
+    return run(arguments, arguments.work / "disks", arguments.work / "logs")
 
 
 if __name__ == "__main__":

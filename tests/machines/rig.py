@@ -39,9 +39,9 @@ def replace(text, changes):
 
 
 class Rig:
-    def __init__(self, cache, folder, logs):
+    def __init__(self, cache, folder):
         make_switches()
-        self.machines = self.n1, self.n2, self.n3 = [Machine(number, cache, folder, logs) for number in (1, 2, 3)]
+        self.machines = self.n1, self.n2, self.n3 = [Machine(number, cache, folder) for number in (1, 2, 3)]
         self.hosts = [self.n1, self.n2]
         self.services = {}
         self.watchers = []  # whatever has a thread, and close()
