@@ -53,6 +53,7 @@ def parse_arguments():
     parser.add_argument("--cache", type=Path, help=argparse.SUPPRESS)
     parser.add_argument("--work", type=Path, help=argparse.SUPPRESS)
     parser.add_argument("--list-packages", action="store_true", help=argparse.SUPPRESS)
+    parser.add_argument("--list-scenarios", action="store_true", help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     if arguments.programs and not (arguments.programs / "build.ninja").is_file():
         parser.error(f"--programs: {arguments.programs} is no build folder; make one with meson setup")
@@ -156,6 +157,9 @@ def main():
     arguments = parse_arguments()
     if arguments.list_packages:
         print(*sorted({name for scenario in SCENARIOS.values() for name in scenario.get("PACKAGES", [])}))
+        return 0
+    if arguments.list_scenarios:
+        print(*(name for name, scenario in SCENARIOS.items() if not lacking(scenario)))
         return 0
     make_empty(arguments.work / "disks")
     return run(arguments, arguments.work / "disks", arguments.work / "logs")
