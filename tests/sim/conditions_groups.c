@@ -305,6 +305,7 @@ struct sim_shard_condition sim_shard_examine(
 	const struct sim_member *leader;
 	struct blx__key key;
 	unsigned group;
+	unsigned source;
 
 	if (map == NULL || blx__key_child(of->what, of->dir, name, &key, NULL) != 0) {
 		return is;
@@ -323,9 +324,11 @@ struct sim_shard_condition sim_shard_examine(
 		sim_restart_at(&is.steps, now_of(conditions), SIM_EXCUSE_UNCONFIRMED_SLOTS);
 	}
 	/* The source of a move answers them until it has released the slot. */
-	group = blx__shard_map_group(map, key.bytes, key.len, false);
+	source = blx__shard_map_group(map, key.bytes, key.len, false);
 	is.reads = is.steps;
-	sim_restart_merge(&is.reads, group_examine(conditions, group, host).steps);
+	if (source != group) {
+		sim_restart_merge(&is.reads, group_examine(conditions, source, host).steps);
+	}
 	return is;
 }
 
