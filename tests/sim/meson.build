@@ -305,6 +305,7 @@ foreach name, how : {
   'sharded-vms': [['--groups', '--vms'], false],
   'rules': [['--rules'], true],
   'upgrade': [['--upgrade'], true],
+  'small-disk': [['--faults', 'kill,power,stop', '--disk-bytes', '8388608', '--chaos-ms', '20000'], false],
   'rebuilds': [['--groups', '--restores'], false],
   'colocation-sharded': [['--groups', '--services', '--colocation'], false],
   'sharded': [['--groups', '--services'], false],

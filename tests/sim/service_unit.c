@@ -38,6 +38,12 @@ struct sim_service *sim_service_of(const struct sim_unit *unit)
 
 /* ---- copies --------------------------------------------------------------------- */
 
+/* Whether it is a shared copy on a removed host, which no message of the cluster reaches. */
+static bool is_written_off(const struct sim_unit *unit)
+{
+	return unit->manager->written_off && !unit->bound;
+}
+
 /* Returns how many copies run that an operator has said to be off. */
 static unsigned written_off(const struct sim_copies *copies, unsigned i)
 {
@@ -47,8 +53,8 @@ static unsigned written_off(const struct sim_copies *copies, unsigned i)
 	for (host = 0; host < SIM_HOSTS_MAX; host++) {
 		const struct sim_manager *manager = copies->managers[host];
 
-		count += manager != NULL && manager->written_off && manager->list[i].has_process &&
-			 !manager->list[i].bound;
+		count += manager != NULL && manager->list[i].has_process &&
+			 is_written_off(&manager->list[i]);
 	}
 	return count;
 }
@@ -64,7 +70,8 @@ static void judge_copy(const struct sim_unit *unit)
 	if (sim_unit_is_of_job(unit) && ++run_starts[i] > 1) {
 		sim_fail(copies->world, "a run of u%u is started again, on %c", i, 'A' + (int)host);
 	}
-	if (copies->bound[i] > 0 || (unit->bound && copies->running[i] > written_off(copies, i))) {
+	if ((copies->bound[i] > 0 && !is_written_off(unit)) ||
+		(unit->bound && copies->running[i] > written_off(copies, i))) {
 		sim_fail(copies->world, "u%u runs on %c, and now on %c, too", i,
 			'A' + (int)copies->where[i], 'A' + (int)host);
 	}
@@ -98,7 +105,9 @@ void sim_unit_begin_process(struct sim_unit *unit)
 	copies->epoch[i] = unit->epoch > copies->epoch[i] ? unit->epoch : copies->epoch[i];
 	copies->running[i]++;
 	copies->bound[i] += unit->bound;
-	copies->where[i] = host;
+	if (!is_written_off(unit) || unit->epoch == copies->epoch[i]) {
+		copies->where[i] = host;
+	}
 }
 
 static void note_change(struct sim_unit *unit)
