@@ -288,6 +288,16 @@ void blx__server_tell_seen(struct blx__server *server, uint64_t revision, uint64
 	}
 }
 
+/* A member judges a request that names it at once. Any other may wait for the log, which can have
+ * access rules that are not applied yet. */
+static bool may_meet_rules(const struct blx__server *server, uint8_t op)
+{
+	const struct blx__op_row *row = blx__op_row(op);
+
+	return server->opts.cbs->has_rules(server->opts.data) ||
+	       (row != NULL && row->performer != BLX__PERFORMER_NAMED);
+}
+
 /*
  * BLX_EPROTO: the member's call is malformed. BLX_ENOTLEADER: the sender is just being removed, or
  * has joined unknown to this member, so it cannot vouch for its client. The rules would deny that
@@ -298,7 +308,7 @@ static int subject_of_peer(struct blx__server *server, uint64_t from,
 {
 	const struct blx__member *member = server->opts.cbs->member(from, server->opts.data);
 
-	if (member == NULL && server->opts.cbs->has_rules(server->opts.data) &&
+	if (member == NULL && may_meet_rules(server, head->op) &&
 		blx__on_behalf_names_client(&head->ext)) {
 		return BLX_ENOTLEADER;
 	}

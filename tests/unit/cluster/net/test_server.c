@@ -48,9 +48,9 @@ SERVER_TEST(call_of_a_client_has_the_user_of_the_socket_as_its_subject)
 }
 
 /* Asks with a subject in the call. */
-static void ask_for(const struct blx__subject *subject, uint8_t flags)
+static void ask_op_for(uint8_t op, const struct blx__subject *subject, uint8_t flags)
 {
-	struct blx__call_head head = {.op = BLX__OP_WRITE, .flags = flags, .timeout_ms = 1000};
+	struct blx__call_head head = {.op = op, .flags = flags, .timeout_ms = 1000};
 	struct blx__buf items;
 
 	blx__buf_init(&items);
@@ -59,6 +59,11 @@ static void ask_for(const struct blx__subject *subject, uint8_t flags)
 	ask_head(&head, 7);
 	blx__buf_finish(&items);
 	pipe_net_run(&net);
+}
+
+static void ask_for(const struct blx__subject *subject, uint8_t flags)
+{
+	ask_op_for(BLX__OP_WRITE, subject, flags);
 }
 
 SERVER_TEST(client_cannot_say_who_it_is)
@@ -107,6 +112,33 @@ SERVER_TEST(member_outside_the_configuration_asks_again_for_its_clients)
 	node.lacks_peer = false;
 	ask_for(&subjects[1], BLX__CALL_FORWARDED);
 	cr_assert_str_eq(first_asked()->subject.name, "alice");
+	answer(0, NULL, 0);
+}
+
+SERVER_TEST(member_outside_the_configuration_asks_again_while_rules_may_be_in_the_log)
+{
+	const struct blx__subject root = {.kind = BLX__SUBJECT_USER, .is_admin = true};
+
+	dial(&caller, REMOTE, BLX__ROLE_MEMBER);
+	node.rules = false;
+	node.lacks_peer = true;
+	ask_for(&root, BLX__CALL_FORWARDED);
+
+	cr_assert_eq(asked_count, 0);
+	cr_assert_eq(caller.code, BLX_ENOTLEADER);
+	cr_assert_eq(caller.outcome, BLX_OUTCOME_NOT_APPLIED);
+}
+
+SERVER_TEST(member_that_has_missed_a_join_tells_the_new_one_about_itself)
+{
+	const struct blx__subject root = {.kind = BLX__SUBJECT_USER, .is_admin = true};
+
+	dial(&caller, REMOTE, BLX__ROLE_MEMBER);
+	node.rules = false;
+	node.lacks_peer = true;
+	ask_op_for(BLX__OP_METRICS, &root, BLX__CALL_FORWARDED);
+
+	cr_assert_eq(first_asked()->subject.kind, BLX__SUBJECT_UNKNOWN);
 	answer(0, NULL, 0);
 }
 
