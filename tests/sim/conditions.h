@@ -73,6 +73,7 @@ struct sim_quorum {
 	uint64_t last_index;
 	uint64_t marks[2]; /* the last applied indices at two times, the older first */
 	uint64_t lagged_ns[SIM_HOSTS_MAX]; /* when the host's replica last lagged */
+	uint64_t services_ns;              /* when the group last had sharded services */
 };
 
 struct sim_conditions {

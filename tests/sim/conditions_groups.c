@@ -210,6 +210,24 @@ static void quorum_update(struct sim_conditions *conditions, unsigned group)
 	}
 }
 
+static const struct blx__shard_map *map_of(const struct sim_conditions *conditions)
+{
+	return conditions->cluster->plan->has_sharded_services
+		       ? conditions->leader->node->shards.map
+		       : NULL;
+}
+
+static void note_services(struct sim_conditions *conditions)
+{
+	const struct blx__shard_map *map = conditions->leader != NULL ? map_of(conditions) : NULL;
+
+	for (unsigned i = 0; map != NULL && i < count_groups(conditions->cluster); i++) {
+		if (blx__shard_map_has_services(map, i)) {
+			conditions->groups[i].services_ns = now_of(conditions);
+		}
+	}
+}
+
 void sim_quorums_update(struct sim_conditions *conditions)
 {
 	bool is_marked = now_of(conditions) >= conditions->marked_ns + MARK_NS;
@@ -227,16 +245,10 @@ void sim_quorums_update(struct sim_conditions *conditions)
 	conditions->marked_ns = is_marked ? now_of(conditions) : conditions->marked_ns;
 	conditions->leader = conditions->groups[BLX__SYSTEM_GROUP].leader;
 	conditions->since = conditions->groups[BLX__SYSTEM_GROUP].since;
+	note_services(conditions);
 }
 
 /* ---- sharded services ----------------------------------------------------------- */
-
-static const struct blx__shard_map *map_of(const struct sim_conditions *conditions)
-{
-	return conditions->cluster->plan->has_sharded_services
-		       ? conditions->leader->node->shards.map
-		       : NULL;
-}
 
 /* A member acts on a slot only after it has confirmed its replica. */
 static bool has_all_slots(const struct sim_member *member)
@@ -339,8 +351,16 @@ struct sim_restart sim_shards_since(
 	struct sim_restart since = {.at_ns = 0};
 
 	for (unsigned i = 0; map != NULL && i < count_groups(conditions->cluster); i++) {
-		if (i == BLX__SYSTEM_GROUP || blx__shard_map_has_services(map, i)) {
-			sim_restart_merge(&since, group_examine(conditions, i, host).steps);
+		uint64_t until_ns = i == BLX__SYSTEM_GROUP || blx__shard_map_has_services(map, i)
+					    ? UINT64_MAX
+					    : conditions->groups[i].services_ns;
+		struct sim_restart steps;
+
+		/* A group that has given its last services away may have held them up till then. */
+		if (until_ns > since.at_ns) {
+			steps = group_examine(conditions, i, host).steps;
+			sim_restart_at(&since, steps.at_ns < until_ns ? steps.at_ns : until_ns,
+				steps.excuse);
 		}
 	}
 	return since;
