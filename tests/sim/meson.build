@@ -509,7 +509,7 @@ foreach name : ['partition', 'paused-leader', 'killed-leader', 'restarted-all', 
   'full-group-leader', 'woken-follower', 'leave-last-voter', 'leave-refused', 'remove-behind-change',
   'leave-missing-link', 'leave-overlapping', 'leave-uncommitted', 'leave-without-quorum', 'lost-source',
   'hung-leader', 'slow-leader', 'hung-majority', 'hung-follower', 'hung-behind-cut', 'slow-disks',
-  'hung-group-leader', 'stalled-then-elected', 'slow-groups', 'flapping-group-leader',
+  'cut-group-leader', 'hung-group-leader', 'stalled-then-elected', 'slow-groups', 'flapping-group-leader',
   raft_is_015 ? 'hung-after-stall' : 'hung-and-current']
   test('sim-story-' + name, blixard_sim, args: ['--story', files('stories/' + name + '.story')],
     suite: 'sim')

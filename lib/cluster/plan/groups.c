@@ -505,12 +505,13 @@ static uint64_t led_by(const struct look *look, const struct weights *weights, u
 	return sum;
 }
 
-/* The leader of a group with services schedules them. A full member stores no entries. */
+/* The leader of a group follows the map, and schedules the group's services, by its own replica of
+ * group 0. A full member stores no entries. */
 static bool may_lead(const struct look *look, unsigned number, uint64_t id)
 {
 	const struct blx__holder_facts *member = member_of(look, id);
 
-	return is_ready(member) && !member->is_full &&
+	return is_ready(member) && !member->is_full && !member->is_behind &&
 	       !(member->lacks_scheduler && blx__shard_map_has_services(look->map, number));
 }
 

@@ -19,6 +19,7 @@ struct blx__holder_facts {
 	bool is_up;
 	bool lacks_scheduler;
 	bool is_full;    /* its disk is full or slow, or was within leader.stable_after */
+	bool is_behind;  /* its replica of group 0 is outdated */
 	bool is_lost;    /* for longer than groups.repair_after */
 	uint64_t region; /* likewise equal for members of one region */
 	enum blx__standing standing;

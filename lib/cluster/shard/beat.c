@@ -450,6 +450,7 @@ void blx__beat_hear(struct blx__shards *shards, uint64_t from, struct blx__reade
 	}
 	heard->id = from;
 	heard->heard_ns = now_of(shards);
+	heard->map_version = head.version;
 	take_open(shards, heard, head.open);
 	if (head.version > shards->newest_version && member != NULL && member->role == BLX__VOTER) {
 		shards->newest_version = head.version;

@@ -11,6 +11,7 @@
 #include "core/base/time.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/cluster/zone.h"
+#include "store/request/currency.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -132,6 +133,31 @@ static int see(struct blx__shards *shards, const struct blx__member *member, boo
 	return 0;
 }
 
+static void note_lag(struct blx__shards *shards, struct blx__member_lag *lag, uint64_t id)
+{
+	struct blx__group *system = shards->system;
+	bool lags = blx__group_is_leader(system) && id != blx__group_own_id(system) &&
+		    !blx__commit_marks_reached(&shards->leading.marks, system, id);
+
+	if (!lags || lag->id != id || lag->since_ns == 0) {
+		*lag = (struct blx__member_lag){id, lags ? blx__group_now_ns(system) : 0};
+	}
+}
+
+bool blx__leading_is_behind(const struct blx__shards *shards, uint64_t id)
+{
+	for (unsigned i = 0; i < blx__group_members(shards->system)->count; i++) {
+		const struct blx__member_lag *lag = &shards->leading.lags[i];
+
+		if (lag->id == id) {
+			return lag->since_ns != 0 &&
+			       blx__group_now_ns(shards->system) - lag->since_ns >=
+				       BLX__OUTDATED_ELECTIONS * blx__shards_timeout_ns(shards);
+		}
+	}
+	return false;
+}
+
 static void hand_over(struct blx__shards *shards, const struct blx__prefer_facts *facts)
 {
 	struct blx__preference preference = blx__preference_of(tree_of(shards), BLX__SYSTEM_GROUP);
@@ -166,6 +192,7 @@ void blx__leading_tick(struct blx__shards *shards)
 	blx__commit_marks_tick(&leading->marks, system);
 	for (i = 0; i < members->count; i++) {
 		leading->seen[i] = (struct blx__prefer_seen){.id = members->list[i].id};
+		note_lag(shards, &leading->lags[i], members->list[i].id);
 		if (facts.is_leader &&
 			see(shards, &members->list[i], prefers, &leading->seen[i]) != 0) {
 			return;

@@ -34,9 +34,17 @@ struct blx__leading {
 	struct blx__prefer prefer;
 	struct blx__commit_marks marks;
 	struct blx__prefer_seen seen[BLX__PREFER_MEMBERS_MAX]; /* buffer of a tick */
+	struct blx__member_lag {
+		uint64_t id;
+		uint64_t since_ns; /* since when it lacks the marks; 0: it has them */
+	} lags[BLX__PREFER_MEMBERS_MAX];
 };
 
 void blx__leading_tick(struct blx__shards *shards);
+
+/* Returns whether the member has been behind in the system group for so long that its replica is
+ * outdated. Only the leader knows that. */
+bool blx__leading_is_behind(const struct blx__shards *shards, uint64_t id);
 
 /* Adds "leader_prefer", "leader_reason" and "leader_why" to the object. BLX_ENOMEM. */
 int blx__leading_explain(const struct blx__shards *shards, unsigned group, struct json_t *object);

@@ -138,6 +138,7 @@ static struct blx__holder_facts facts_of(
 		.is_demoted = !has_role(shards, member),
 		.is_up = blx__group_reaches(shards->system, member->id),
 		.is_full = note_full(shards, member->id),
+		.is_behind = blx__leading_is_behind(shards, member->id),
 		.lacks_scheduler = blx__peers_lacks_scheduler(
 			blx__group_info(shards->system)->peers, member->id)};
 

@@ -26,20 +26,22 @@ uint64_t blx__shards_timeout_ns(const struct blx__shards *shards)
 	return blx__group_timeout_ns(shards->system);
 }
 
-bool blx__shards_is_open_at(const struct blx__shards *shards, uint64_t id, unsigned group)
+const struct blx__beat_heard *blx__shards_heard(const struct blx__shards *shards, uint64_t id)
 {
-	uint64_t now = blx__group_now_ns(shards->system);
-	size_t i;
-
-	for (i = 0; i < BLX__MEMBERS_MAX && shards->heard[i].id != 0; i++) {
-		const struct blx__beat_heard *heard = &shards->heard[i];
-
-		if (heard->id == id) {
-			return (heard->open[group / 8] >> group % 8 & 1) != 0 &&
-			       now - heard->heard_ns < blx__shards_timeout_ns(shards);
+	for (size_t i = 0; i < BLX__MEMBERS_MAX && shards->heard[i].id != 0; i++) {
+		if (shards->heard[i].id == id) {
+			return &shards->heard[i];
 		}
 	}
-	return false;
+	return NULL;
+}
+
+bool blx__shards_is_open_at(const struct blx__shards *shards, uint64_t id, unsigned group)
+{
+	const struct blx__beat_heard *heard = blx__shards_heard(shards, id);
+
+	return heard != NULL && (heard->open[group / 8] >> group % 8 & 1) != 0 &&
+	       blx__group_now_ns(shards->system) - heard->heard_ns < blx__shards_timeout_ns(shards);
 }
 
 bool blx__shards_is_listener(const struct blx__shards *shards, uint64_t id, unsigned group)

@@ -26,6 +26,7 @@ struct blx__replica;
 struct blx__beat_heard {
 	uint64_t id; /* 0: a free place */
 	uint64_t heard_ns;
+	uint64_t map_version;
 	bool is_overdue;
 	uint8_t open[BLX__GROUPS_MAX / 8]; /* a bit for each group of which it runs a replica */
 };
@@ -138,6 +139,9 @@ static inline bool blx__shards_are_on(const struct blx__shards *shards)
 {
 	return atomic_load_explicit(&shards->is_on, memory_order_relaxed);
 }
+
+/* Returns the member's last beat. NULL: none has arrived. */
+const struct blx__beat_heard *blx__shards_heard(const struct blx__shards *shards, uint64_t id);
 
 /* Returns whether the member has said lately that it runs a replica of the group. */
 bool blx__shards_is_open_at(const struct blx__shards *shards, uint64_t id, unsigned group);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/shard/tend.h"
 
+#include "cluster/group/contact.h"
 #include "cluster/group/io/disk.h"
 #include "cluster/group/io/disk_monitor.h"
 #include "cluster/group/membership/changes.h"
@@ -340,20 +341,44 @@ static bool transfer_for_planner(struct blx__replica *replica, uint64_t id)
 	       transfer(replica, id);
 }
 
-/* The planner takes leadership from a full member. But that member's replica of group 0 is stalled,
- * so it learns only that a newer map exists, and not which successor the map names. */
-static bool give_way_if_full(struct blx__replica *replica)
+/* Returns whether the voter has a newer map, or has this one and is to lead by it. These order the
+ * members, so two whose maps are stuck never pass a group back and forth. */
+static bool is_ahead(const struct blx__replica *replica, uint64_t id)
+{
+	const struct blx__shard_map *map = replica->shards->map;
+	const struct blx__beat_heard *heard = blx__shards_heard(replica->shards, id);
+
+	if (heard == NULL || map == NULL) {
+		return heard != NULL && heard->map_version > 0;
+	}
+	return heard->map_version > map->version ||
+	       (heard->map_version == map->version && map->groups[replica->number].leader == id);
+}
+
+/* The planner takes leadership from a member that does not follow group 0, such as one that has a
+ * full disk or is cut from that group's leader. Its group could fail no service over, and end no
+ * move. That member cannot get the map that names its successor, so it goes by the beats. */
+static bool give_way_if_stalled(struct blx__replica *replica)
 {
 	const struct blx__shards *shards = replica->shards;
 	struct blx__group *group = replica->group;
-	uint64_t own = blx__group_own_id(group);
+	const struct blx__members *members = blx__group_members(group);
+	struct blx__replicas ahead = {0};
 
-	if (!blx__disk_is_full(group, own) ||
-		(blx__shards_map_is_current(shards) &&
-			shards->map->groups[replica->number].leader == own)) {
+	if (blx__shards_map_is_current(shards) ||
+		!(blx__disk_is_full(group, blx__group_own_id(group)) ||
+			blx__currency_is_behind(blx__group_currency(shards->system)))) {
 		return false;
 	}
-	return transfer_for_planner(replica, blx__changes_best_voter(group, blx__disk_is_full));
+	for (unsigned i = 0; i < members->count; i++) {
+		const struct blx__member *member = &members->list[i];
+
+		if (member->role == BLX__VOTER && is_ahead(replica, member->id) &&
+			!blx__disk_is_full(group, member->id)) {
+			blx__replicas_add(&ahead, member->id);
+		}
+	}
+	return transfer_for_planner(replica, successor(replica, &ahead));
 }
 
 void blx__tend_tick(struct blx__replica *replica)
@@ -364,7 +389,7 @@ void blx__tend_tick(struct blx__replica *replica)
 	unsigned i;
 
 	blx__commit_marks_tick(&replica->tend.marks, group);
-	if (!blx__changes_may_start(group) || give_way_if_full(replica) ||
+	if (!blx__changes_may_start(group) || give_way_if_stalled(replica) ||
 		!may_follow_map(replica)) {
 		return;
 	}

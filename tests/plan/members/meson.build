@@ -13,7 +13,7 @@ foreach name : ['clone', 'clone-in-shutdown', 'clone-of-shutdown', 'clone-sharde
     'shorter-lease-lapse', 'shorter-lease-restart', 'shutdown-after-start', 'stop-of-member',
     'suspension', 'old-heartbeats', 'outdated-group', 'ready-over-elections', 'silent-manager',
     'suspended-group', 'suspended-reader', 'old-first-heartbeat', 'cut-from-group',
-    'cut-leader-from-group', 'lagging-host-version-5', 'recovery-handover',
+    'cut-group-leader', 'stalled-group-leader', 'cut-leader-from-group', 'lagging-host-version-5', 'recovery-handover',
     'probation-elections', 'probation-excused', 'probation-fencing', 'probation-lag',
     'probation-again', 'probation-gaps', 'probation-pauses', 'probation-restart',
     'probation-crashes', 'probation-late-hold', 'probation-late-lease', 'probation-return',
