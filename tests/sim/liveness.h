@@ -87,7 +87,8 @@ struct sim_served {
 	unsigned needs;    /* the same, and all that these start after */
 	unsigned hosts;    /* a bit for each host on which it answers */
 	unsigned first_hosts;
-	unsigned past_hosts;   /* on which it has answered at an earlier poll */
+	uint64_t stop_ns;    /* its stop timeout, if its first host can promise no shorter fence */
+	unsigned past_hosts; /* on which it has answered at an earlier poll */
 	unsigned recent_hosts; /* those on which it has answered since the last poll */
 	uint64_t answered_ns[SIM_HOSTS_MAX];
 	struct sim_budget downtime;

@@ -115,6 +115,12 @@ static void subject_add(struct sim_liveness *liveness, const struct walk *walk)
 	subject->may_move = !blx__waiver_is_asked(service) && !blx__service_is_suspended(service) &&
 			    blx__data_kind(&service->data) != BLX__DATA_LOCAL;
 	subject->partners = subject->needs = 1U << walk->unit;
+	for (unsigned i = 0; !service->shared && i < liveness->cluster->count; i++) {
+		if ((subject->hosts >> i & 1) != 0 &&
+			sim_guard_floor_ms(&liveness->cluster->members[i].manager) == 0) {
+			subject->stop_ns = (uint64_t)service->stop_agreed * SIM_MS;
+		}
+	}
 }
 
 /* Notes the services that this one moves with, and those that it starts after. */
@@ -248,13 +254,30 @@ static unsigned restarts_of(const struct sim_liveness *liveness, const struct si
 	return restarts > RESTARTS ? restarts : RESTARTS;
 }
 
+/* Under an old guard, failover.time does not shorten the time that a unit gets to stop. */
+static uint64_t failover_ns_of(const struct sim_liveness *liveness, unsigned unit)
+{
+	const struct blx__failover_times *times = &liveness->gray.times;
+	uint64_t ns = liveness->failover_ns;
+
+	for (unsigned i = 0; i < SIM_UNITS; i++) {
+		uint64_t stop_ns = liveness->subjects[i].stop_ns;
+
+		if ((liveness->subjects[unit].needs >> i & 1) != 0 && stop_ns != 0) {
+			ns = sim_later_ns(
+				ns, (times->lease_ns + 2 * stop_ns) * 5 / 4 + times->margin_ns);
+		}
+	}
+	return ns;
+}
+
 static void judge_subject(struct sim_liveness *liveness, unsigned unit, uint64_t step_ns)
 {
 	struct sim_served *subject = &liveness->subjects[unit];
 	unsigned hosts = find_answering(liveness, unit);
 	unsigned started = hosts & ~subject->hosts & ~find_foreign(liveness, unit);
 	unsigned count = (unsigned)__builtin_popcount(hosts);
-	uint64_t limit_ns = DOWNTIME_FAILOVERS * liveness->failover_ns;
+	uint64_t limit_ns = DOWNTIME_FAILOVERS * failover_ns_of(liveness, unit);
 
 	subject->past_hosts |= subject->hosts;
 	subject->hosts = hosts;
