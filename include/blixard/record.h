@@ -244,9 +244,10 @@ enum blx_record_kind {
 	 *	                 and it gets no services. Written by the leader
 	 *	probation        "None", or "Warned" after one recent lapse of the lease. In the
 	 *	                 other states the node gets a service only if no other fits:
-	 *	                 "Flapping" and "Fencing" while its services leave, and then
-	 *	                 "Recovering". Written by the leader, like the next two;
-	 *	                 blx_host_undrain() ends it
+	 *	                 "Flapping" and "Fencing" while its services leave, "Resyncing"
+	 *	                 while those with replicated data wait for a current copy
+	 *	                 elsewhere, and then "Recovering". Written by the leader, like
+	 *	                 the next two; blx_host_undrain() ends it
 	 *	probation_cause  of the last lapse, for people
 	 *	lease_lapses     integer: how often the host has lost its lease
 	 *	fence_agent      path of the program that cuts the host's power; empty: none

@@ -77,7 +77,7 @@ foreach name : [
     'delivery-slow',
     'delivery-former', 'delivery-former-moves', 'delivery-retry',
     'probation', 'probation-wait', 'probation-all', 'probation-colocation', 'probation-copies', 'probation-minimum',
-    'probation-replicated', 'probation-replicated-both',
+    'probation-replicated', 'probation-replicated-both', 'probation-replicated-others',
     'probation-failed-node', 'probation-paused', 'probation-two',
     'lease-fault', 'lease-fault-copies', 'lease-fault-shared',
     'movable', 'moved-from', 'moved-from-waiting', 'stay', 'stay-adopted', 'stay-changed', 'maintenance',

@@ -274,7 +274,8 @@ static bool has_health(char **args)
 
 static bool has_probation(char **args)
 {
-	static const char *const names[] = {"None", "Warned", "Flapping", "Fencing", "Recovering"};
+	static const char *const names[] = {
+		"None", "Warned", "Flapping", "Fencing", "Resyncing", "Recovering"};
 	static struct blx__host node;
 	uint64_t revision;
 

@@ -10,7 +10,8 @@ enum blx__probation {
 	BLX__PROBATION_WARNED,    /* one recent lapse of the lease, which has no effect */
 	BLX__PROBATION_FLAPPING,  /* a further lapse goes on, so the services leave */
 	BLX__PROBATION_FENCING,   /* likewise, and renewals are refused until they are fenced */
-	BLX__PROBATION_RECOVERING /* the host has a lease again, and must keep it for a time */
+	BLX__PROBATION_RESYNCING, /* the host has a lease, and replicated data is to leave */
+	BLX__PROBATION_RECOVERING /* the host must keep its lease for a time */
 };
 
 /* Such a node gets a service only if no other node fits. */
@@ -19,7 +20,7 @@ static inline bool blx__is_on_probation(int probation)
 	return probation > BLX__PROBATION_WARNED;
 }
 
-/* Such a node gives up the services that a node without probation can take. */
+/* Such a node gives up all services that a node without probation can take. */
 static inline bool blx__is_flapping(int probation)
 {
 	return probation == BLX__PROBATION_FLAPPING || probation == BLX__PROBATION_FENCING;

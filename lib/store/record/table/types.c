@@ -42,7 +42,7 @@ static const struct blx__record fencing_record =
 	PART("the fencing of a node", struct blx__fencing, fencing_fields);
 
 static const char *const probations[] = {
-	"None", "Warned", "Flapping", "Fencing", "Recovering", NULL};
+	"None", "Warned", "Flapping", "Fencing", "Resyncing", "Recovering", NULL};
 
 static const char *const node_kvms[] = {"Unknown", "Usable", "Unusable", NULL};
 

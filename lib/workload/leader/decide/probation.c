@@ -3,7 +3,6 @@
 
 #include "core/base/assert.h"
 #include "core/base/time.h"
-#include "store/record/service/data.h"
 #include "workload/leader/decide/colocation/members.h"
 #include "workload/leader/decide/hand.h"
 #include "workload/leader/decide/scene/scene_index.h"
@@ -21,22 +20,35 @@ bool blx__scene_is_on_probation(const struct blx__scene *scene, const char *name
 }
 
 /* A deployment replaces its copies itself (copies/flapping.c). */
-bool blx__probation_may_move(const struct blx__scene_service *service)
+static bool may_move(const struct blx__scene_service *service)
 {
 	return !service->is_job && service->copy_digest == 0 && !service->is_suspended &&
 	       !service->is_unfenced && !blx__stay_awaits_host(service);
 }
 
-static bool has_fixed_partner(
-	const struct blx__scene *scene, const struct blx__scene_service *service)
+static bool is_fixed(const struct blx__scene_service *service)
+{
+	return !may_move(service);
+}
+
+static bool has_replicas(const struct blx__scene_service *service)
+{
+	return service->has_replicas;
+}
+
+/* Returns whether the test holds for a service of its colocation on its owner. */
+static bool has_partner(const struct blx__scene *scene, const struct blx__scene_service *service,
+	bool (*test)(const struct blx__scene_service *))
 {
 	const struct blx__scene_service *other;
 
+	if (!blx__scene_is_colocated(scene, service)) {
+		return false;
+	}
 	BLX__FOREACH_INDEXED (
 		other, scene, BLX__SERVICES_BY_COLOCATION, blx__index_key(service->colocation)) {
 		if (strcmp(other->colocation, service->colocation) == 0 &&
-			strcmp(other->owner, service->owner) == 0 &&
-			!blx__probation_may_move(other)) {
+			strcmp(other->owner, service->owner) == 0 && test(other)) {
 			return true;
 		}
 	}
@@ -46,7 +58,17 @@ static bool has_fixed_partner(
 static bool is_tied_to_owner(
 	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	return blx__scene_is_colocated(scene, service) && has_fixed_partner(scene, service);
+	return has_partner(scene, service, is_fixed);
+}
+
+bool blx__probation_wants_move(const struct blx__scene *scene, const struct blx__scene_node *owner,
+	const struct blx__scene_service *service)
+{
+	if (owner->facts.probation == BLX__PROBATION_RESYNCING) {
+		return may_move(service) &&
+		       (service->has_replicas || has_partner(scene, service, has_replicas));
+	}
+	return blx__is_flapping(owner->facts.probation) && may_move(service);
 }
 
 /* Placement ranks the nodes on probation last, so the best node tells. */
@@ -78,20 +100,18 @@ static bool holds_up_service(const struct blx__scene *scene, const struct blx__s
 	return false;
 }
 
-/* Returns whether the data is replicated, and the next current copy would be a better place. A copy
- * on another host on probation is none, even if that probation ends first. True if the record
- * cannot be read, since the next pass asks again. */
+/* Returns whether the next current copy of its data would be a better place. A copy on another host
+ * on probation is none, even if that probation ends first. True if the record cannot be read, since
+ * the next pass asks again. */
 static bool may_get_better_copy(
 	const struct blx__scene *scene, const struct blx__scene_service *service, const char *host)
 {
 	struct blx__hand hand;
-	enum blx__data_kind kind;
 	bool has_doubtful_copy = false;
 
 	if (!blx__hand_begin(&hand, scene, service->name)) {
 		return true;
 	}
-	kind = blx__data_kind(&hand.service->data);
 	for (size_t i = 0; i < hand.service->data_nodes_count; i++) {
 		const char *other = hand.service->data_nodes[i];
 
@@ -99,7 +119,7 @@ static bool may_get_better_copy(
 			strcmp(other, host) != 0 && blx__scene_is_on_probation(scene, other);
 	}
 	blx__hand_drop(&hand);
-	return (kind == BLX__DATA_DRBD || kind == BLX__DATA_REPLICATED) && !has_doubtful_copy;
+	return !has_doubtful_copy;
 }
 
 static bool has_sound_node(const struct blx__scene *scene)
@@ -122,8 +142,8 @@ static bool awaits_replica(const struct blx__scene *scene, const struct blx__sce
 		const struct blx__scene_service *service = scene->services[i];
 		const char *host = service->owner[0] != '\0' ? service->owner : service->seen_node;
 
-		if (service->has_data && service->wanted == BLX_SERVICE_RUNNING &&
-			strcmp(host, node->name) == 0 && blx__probation_may_move(service) &&
+		if (service->has_replicas && service->wanted == BLX_SERVICE_RUNNING &&
+			strcmp(host, node->name) == 0 && may_move(service) &&
 			!is_tied_to_owner(scene, service) &&
 			may_get_better_copy(scene, service, host)) {
 			return has_sound_node(scene);
@@ -262,9 +282,10 @@ static int relax(const struct blx__scene *scene, const struct blx__scene_node *n
 	if (has_returned && is_stable(scene, node) && has_lease) {
 		return BLX__PROBATION_NONE;
 	}
-	return state == BLX__PROBATION_FLAPPING && has_lease && !awaits_replica(scene, node)
-		       ? BLX__PROBATION_RECOVERING
-		       : state;
+	if (!has_lease || (state != BLX__PROBATION_FLAPPING && state != BLX__PROBATION_RESYNCING)) {
+		return state;
+	}
+	return awaits_replica(scene, node) ? BLX__PROBATION_RESYNCING : BLX__PROBATION_RECOVERING;
 }
 
 struct blx__probation_step blx__probation_judge(const struct blx__scene *scene,
@@ -278,7 +299,8 @@ struct blx__probation_step blx__probation_judge(const struct blx__scene *scene,
 	if (node->gone || node->lease_ms == 0) {
 		step.state = BLX__PROBATION_NONE;
 	} else if (is_excused(node)) {
-		step.state = blx__is_flapping(step.state) ? BLX__PROBATION_RECOVERING : step.state;
+		step.state =
+			blx__is_on_probation(step.state) ? BLX__PROBATION_RECOVERING : step.state;
 	} else {
 		step.lapse = find_new_lapse(scene->waits, node, history, stable);
 		step.state = step.lapse != NULL ? escalate(scene, node, history)

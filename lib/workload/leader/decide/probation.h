@@ -33,8 +33,9 @@ struct blx__lease_history {
 struct blx__probation_step blx__probation_judge(const struct blx__scene *scene,
 	const struct blx__scene_node *node, const struct blx__lease_history *history);
 
-/* Returns whether a flapping owner gives up the service if another node can take it. */
-bool blx__probation_may_move(const struct blx__scene_service *service);
+/* Returns whether the owner gives up the service if another node can take it. */
+bool blx__probation_wants_move(const struct blx__scene *scene, const struct blx__scene_node *owner,
+	const struct blx__scene_service *service);
 
 /* Returns whether its colocation may move too, and a node without probation fits. */
 bool blx__probation_has_target(

@@ -102,6 +102,7 @@ struct blx__scene_service {
 	bool is_foreign;        /* another member decides */
 	bool has_constraints;
 	bool has_data;                      /* a directory (service/data.h) */
+	bool has_replicas;                  /* of that directory, on other hosts */
 	bool owner_is_barred;               /* by the service's data */
 	char program[BLX__PROGRAM_ID_SIZE]; /* service/program.h; empty: none */
 	/* decide/namesakes.c */

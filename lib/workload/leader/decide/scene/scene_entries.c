@@ -79,6 +79,8 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->obstacles = (uint8_t)blx__service_obstacles(from);
 	to->has_constraints = from->constraints_count > 0;
 	to->has_data = blx__data_kind(&from->data) != BLX__DATA_NONE;
+	to->has_replicas = blx__data_kind(&from->data) == BLX__DATA_DRBD ||
+			   blx__data_kind(&from->data) == BLX__DATA_REPLICATED;
 	to->owner_is_barred = to->has_data && from->owner[0] != '\0' &&
 			      !blx__data_allows(from, from->owner, NULL);
 	to->is_job = blx__service_is_job(from);

@@ -91,7 +91,7 @@ static int classify_owner(struct query *query)
 	if (node->shutting_down) {
 		return BLX__OWNER_IS_SHUTDOWN;
 	}
-	if (blx__is_flapping(node->facts.probation) && blx__probation_may_move(service)) {
+	if (blx__probation_wants_move(query->scene, node, service)) {
 		if (!query->is_final) {
 			return OPEN;
 		}
