@@ -158,7 +158,8 @@ struct sim_availability {
 	struct sim_outcomes outcomes;
 	/* Of availability_harm.c. */
 	struct sim_restart
-		leaving[SIM_HOSTS_MAX]; /* until when the node had to give up its services */
+		leaving[SIM_HOSTS_MAX];   /* until when the node had to give up its services */
+	bool is_resyncing[SIM_HOSTS_MAX]; /* by the probation in its record */
 	struct sim_restart unrenewed[SIM_HOSTS_MAX]; /* when its lease last had a reason to lapse */
 	uint64_t lagged_ns[SIM_HOSTS_MAX]; /* when it last lagged in a group with services */
 	uint64_t known_ns[SIM_HOSTS_MAX];  /* its agent knows all changes before this */

@@ -16,6 +16,7 @@
 #include "workload/host/decide/agent.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/deployment/vip.h"
+#include "store/record/service/data.h"
 #include "store/record/service/health_check.h"
 
 #include <ctype.h>
@@ -289,6 +290,10 @@ static enum sim_excuse excuse_by_state(const struct sim_availability *judge,
 	if (service->migration[0] != '\0') {
 		return SIM_EXCUSE_MIGRATION;
 	}
+	if (judge->is_resyncing[host->number] &&
+		(service->data.replicated || blx__data_kind(&service->data) == BLX__DATA_DRBD)) {
+		return SIM_EXCUSE_PROBATION;
+	}
 	return is_recent(judge, instance->unfit_ns, SIM_CARRIER_NS + SIM_REPORT_NS)
 		       ? SIM_EXCUSE_UNFIT_HOST
 		       : sim_colocation_excuse_taking(judge, host, unit, service);
@@ -383,6 +388,8 @@ void sim_harm_see_node(
 		if (was_leaving != (judge->leaving[host->number].at_ns == ONGOING)) {
 			judge->conditions.injected_ns = now_of(judge);
 		}
+		judge->is_resyncing[host->number] =
+			is_read && node.probation == BLX__PROBATION_RESYNCING;
 		judge->conditions.hosts[host->number].refusal =
 			is_read ? excuse_refusal(&node) : SIM_JUDGED;
 	}

@@ -73,7 +73,9 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 		"operate/failover.md#when-a-host-is-powered-off", FAULT, 90,
 		"the host gets no lease until its fence agent has a result"},
 	[SIM_EXCUSE_PROBATION] = {"probation", T | R | H, "design/fencing.md#probation", FAULT, 30,
-		"a host that keeps losing its lease gets none until what leaves it is fenced"},
+		"a host that keeps losing its lease gives up its replicated data later, and gets "
+		"no "
+		"lease until what leaves it is fenced"},
 	[SIM_EXCUSE_BOOT_WAIT] = {"boot-wait", T | R | H, "operate/recovery.md#a-cloned-host",
 		FAULT, 30,
 		"a crashed or cloned host waits one fence for its lease. It counts as diskless"},
