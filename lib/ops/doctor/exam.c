@@ -36,9 +36,10 @@ static const struct {
 	[QUORUM_DISKS] = {"quorum",
 		"Stop no voter with a sound disk until the others store writes again."},
 	[GROUP_LEADER] = {"group-leader",
-		"Start its members. If they are lost for good, remove them with --force. Then stop "
-		"one that is left, and run \"blixard recover --group GROUP\" there as its user. "
-		"If the group has services, recover the whole cluster instead."},
+		"Start its members, or mend the link to its leader if another member shows one. "
+		"If they are lost for good, remove them with --force. Then stop one that is left, "
+		"and run \"blixard recover --group GROUP\" there as its user. If the group has "
+		"services, recover the whole cluster instead."},
 	[GROUP_QUORUM] = {"group-quorum",
 		"Stop no member until the missing members or links are back, or the members are "
 		"replaced."},
