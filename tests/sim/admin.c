@@ -300,12 +300,43 @@ static void put_update(
 	blx__update_put(body, &update);
 }
 
-/* A member cannot return once all members that it knows are replaced (docs/design/membership.md).
- * One that waits for its address is away for long enough. */
-static bool may_strand(const struct sim_cluster *cluster, const struct sim_member *target)
+/* Returns whether the member has learned of the target, and of no other that is present. */
+static bool knows_only(
+	const struct sim_member *member, struct blx__group *group, uint64_t target_id)
 {
+	const struct blx__members *present = blx__group_members(group);
+	uint64_t own_id = blx__group_member_id(group, member->name);
+	uint64_t newest_id = sim_member_newest_known(member);
+
+	newest_id = own_id > newest_id ? own_id : newest_id; /* by the answer to its join */
+	for (unsigned i = 0; i < present->count; i++) {
+		uint64_t id = present->list[i].id;
+
+		if (id != own_id && id != target_id && id <= newest_id) {
+			return false;
+		}
+	}
+	return own_id != 0 && own_id != target_id && target_id <= newest_id;
+}
+
+/* A member cannot return once all members that it knows are replaced (docs/design/membership.md).
+ */
+static bool would_strand(const struct sim_member *via, const struct sim_member *target)
+{
+	struct sim_cluster *cluster = via->cluster;
+	const struct sim_member *leader = sim_cluster_leader(cluster);
+	struct blx__group *group = (leader != NULL ? leader : via)->node->group;
+	uint64_t target_id = blx__group_member_id(group, target->name);
+
+	/* The last member needs to find no other. */
+	if (target_id == 0 || blx__group_members(group)->count <= 2) {
+		return false;
+	}
 	for (unsigned i = 0; i < cluster->count; i++) {
-		if (&cluster->members[i] != target && cluster->members[i].env.host.lacks_address) {
+		const struct sim_member *other = &cluster->members[i];
+
+		if (other->state != SIM_MEMBER_NONE && other->state != SIM_MEMBER_GONE &&
+			!other->removed && !other->ghost && knows_only(other, group, target_id)) {
 			return true;
 		}
 	}
@@ -323,7 +354,7 @@ bool sim_admin_ask(
 					   !blx__group_info(via->node->group)->caught_up)) {
 		return false;
 	}
-	if (op == BLX__OP_REMOVE && may_strand(admin->cluster, target)) {
+	if (op == BLX__OP_REMOVE && would_strand(via, target)) {
 		return false;
 	}
 	call = sim_alloc(sizeof *call);

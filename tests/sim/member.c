@@ -274,6 +274,21 @@ void sim_member_note_met(const struct sim_member *member)
 	}
 }
 
+uint64_t sim_member_newest_known(const struct sim_member *member)
+{
+	const struct blx__members *members;
+	uint64_t newest_id = member->cluster->plan->members; /* founders know each other */
+
+	if (!sim_member_is_up(member)) {
+		return member->newest_id > newest_id ? member->newest_id : newest_id;
+	}
+	members = blx__group_members(member->node->group);
+	for (unsigned i = 0; i < members->count; i++) {
+		newest_id = members->list[i].id > newest_id ? members->list[i].id : newest_id;
+	}
+	return newest_id;
+}
+
 /* Whom it met a moment ago may not be on its disk yet. Its next start shows who is. */
 static void forget_met(const struct sim_member *member)
 {
@@ -451,6 +466,7 @@ void sim_member_end(struct sim_member *member, enum sim_end how)
 		member->env.world, member->name, how == SIM_END_KILL ? "is killed" : "loses power");
 	sim_member_note_met(member);
 	member->durable_lsn = durable_lsn_of(member);
+	member->newest_id = sim_member_newest_known(member);
 	end_process(member, how);
 	ended(member);
 }
@@ -524,6 +540,7 @@ void sim_member_stop(struct sim_member *member)
 		return;
 	}
 	sim_tell(member->env.world, member->name, "is asked to stop");
+	member->newest_id = sim_member_newest_known(member);
 	member->state = SIM_MEMBER_STOPPING;
 	sim_event_after(member->env.world, &member->late, STOP_LATE_NS);
 	sim_env_enter(&member->env, false);

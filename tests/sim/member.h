@@ -47,6 +47,7 @@ struct sim_member {
 	bool damaged;         /* what its disk holds was damaged: it may refuse to start */
 	bool has_rotted;      /* since it last ran */
 	uint64_t durable_lsn; /* of its log, when it last ran */
+	uint64_t newest_id;   /* of the members that it knew then */
 	bool went_back;       /* its disk has: it may raise that alert */
 	bool has_watermark;
 	bool changed; /* role, leader or failure changed since last looked at */
@@ -65,6 +66,9 @@ struct sim_member {
 
 /* Whom this one remembers is marked, before it can be asked no more. */
 void sim_member_note_met(const struct sim_member *member);
+
+/* Ids grow, so it knows each present member up to this id, also while it is down. */
+uint64_t sim_member_newest_known(const struct sim_member *member);
 
 void sim_member_init(struct sim_member *member, struct sim_cluster *cluster, unsigned number);
 void sim_member_finish(struct sim_member *member);

@@ -25,48 +25,6 @@ static void cut_off(struct sim_replacer *replacer, const struct sim_member *memb
 	}
 }
 
-/* Returns whether the member's configuration has another present member than the target. */
-static bool knows_another(
-	struct blx__group *group, struct blx__group *leader, const struct sim_member *target)
-{
-	const struct blx__members *present = blx__group_members(leader);
-
-	for (unsigned i = 0; i < present->count; i++) {
-		uint64_t id = present->list[i].id;
-
-		if (id != blx__group_own_id(group) &&
-			id != blx__group_own_id(target->node->group) &&
-			blx__group_member(group, id) != NULL) {
-			return true;
-		}
-	}
-	return false;
-}
-
-/* A member that lags cannot return once all members that it knows are replaced
- * (docs/design/membership.md). One that is down may have missed any earlier replacement. */
-static bool would_strand(const struct sim_replacer *replacer, const struct sim_member *leader,
-	const struct sim_member *target)
-{
-	for (unsigned i = 0; i < leader->cluster->count; i++) {
-		const struct sim_member *other = &leader->cluster->members[i];
-
-		if (replacer->replaced > 0 && !sim_member_is_up(other) && !other->removed &&
-			blx__group_member_id(leader->node->group, other->name) != 0) {
-			return true;
-		}
-		if (other != target && other != leader && sim_member_is_up(other) &&
-			blx__group_member(leader->node->group,
-				blx__group_own_id(other->node->group)) != NULL &&
-			blx__group_member(other->node->group,
-				blx__group_own_id(target->node->group)) != NULL &&
-			!knows_another(other->node->group, leader->node->group, target)) {
-			return true;
-		}
-	}
-	return false;
-}
-
 static void remove_one(struct sim_replacer *replacer)
 {
 	struct sim_cluster *cluster = replacer->cluster;
@@ -77,7 +35,7 @@ static void remove_one(struct sim_replacer *replacer)
 			: &cluster->members[blx__rng_below(&replacer->rng, cluster->count)];
 
 	if (leader == NULL || target == NULL || target == leader || !sim_member_is_up(target) ||
-		sim_cluster_spare(cluster) == NULL || would_strand(replacer, leader, target) ||
+		sim_cluster_spare(cluster) == NULL ||
 		!sim_admin_ask(replacer->admin, leader, BLX__OP_REMOVE, target)) {
 		return;
 	}
